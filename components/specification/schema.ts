@@ -55,12 +55,22 @@ export const asText = <Schema extends z.ZodType<unknown, string>>(schema: Schema
         schema,
     );
 
-/** The value of a label, an annotation or a setting, where `true` is common too. */
+/** A value in a map, such as a setting, where `true` is common too. */
 export const mapValue = <Schema extends z.ZodType<unknown, string>>(schema: Schema) =>
     z.preprocess(
         (value: string | number | boolean) => (typeof value === "boolean" ? `${value}` : value),
         asText(schema),
     );
+
+/** The schemas of `exactText`. */
+export const EXACT_TEXTS = z.registry();
+
+/** A value that is compared as text, such as that of a label. A stack's configuration may have no number there: see unquoted.ts. */
+export function exactText(schema: z.ZodString) {
+    const value = mapValue(schema);
+    EXACT_TEXTS.add(value);
+    return value;
+}
 
 /** Also accepts a time as a database prints it. */
 export const asTime = <Schema extends z.ZodType<unknown, string>>(schema: Schema) =>

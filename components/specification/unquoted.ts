@@ -6,6 +6,7 @@ import { z } from "zod";
 import { at, isConfidential, partsOf } from "./input";
 import { schemaAt } from "./misplaced";
 import { AS_FIRST_WRITTEN, type Problem } from "./problems";
+import { EXACT_TEXTS } from "./schema";
 import { specSchema } from "./spec";
 import { inRfc3339 } from "./time";
 
@@ -35,11 +36,9 @@ export function unquotedTimes(input: unknown): Problem[] {
  */
 export function numbersForText(key: string, arrived: unknown): Problem[] {
     return partsOf(arrived, [key]).flatMap(({ keys, value }) => {
-        const isText =
-            /^(labels|annotations|nodeSelector)$/.test(keys.at(-2) ?? "") ||
-            (keys.at(-3) === "tolerations" && keys.at(-1) === "value");
+        const schema = typeof value === "number" && schemaAt(specSchema, keys);
         const reason = `must be text${AS_FIRST_WRITTEN}. For pulumi config set, add --type string`;
-        return isText && typeof value === "number" ? [{ path: keys.join("."), value, reason }] : [];
+        return schema && EXACT_TEXTS.has(schema) ? [{ path: keys.join("."), value, reason }] : [];
     });
 }
 

@@ -2,7 +2,7 @@
 
 import { z } from "zod";
 import { alignedRange, isAligned } from "../ranges";
-import { dnsName, mapValue, QUALIFIED_NAME } from "../schema";
+import { dnsName, exactText, QUALIFIED_NAME } from "../schema";
 import { clientNamespace } from "./users";
 
 /** The types of a Service. */
@@ -44,7 +44,7 @@ const annotations = z.record(
             /^(?!pulumi\.com\/)/,
             "is set by Quorum itself, to tell Pulumi what to wait for: remove it",
         ),
-    mapValue(z.string()),
+    exactText(z.string()),
 );
 
 /** The keys that `access.members` and `access.clients` have in common. */

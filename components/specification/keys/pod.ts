@@ -1,7 +1,7 @@
 // Keys of `pod`: requirements of a Kubernetes cluster for every pod.
 
 import { z } from "zod";
-import { bytes, dnsName, isCpu, mapValue, QUALIFIED_NAME, quantity } from "../schema";
+import { bytes, dnsName, isCpu, exactText, QUALIFIED_NAME, quantity } from "../schema";
 
 /**
  * Smallest and largest CPU limit. The smallest is enough for all of Quorum's containers except the members' databases
@@ -37,7 +37,7 @@ const toleration = z
          * @default the empty text
          * @example databases
          */
-        value: mapValue(
+        value: exactText(
             z
                 .string()
                 .regex(
@@ -74,7 +74,7 @@ const metadataOf = (what: string, value: z.ZodString) =>
                 .string()
                 .regex(QUALIFIED_NAME, `must be the key of ${what}`)
                 .regex(NOT_OWN_METADATA, "is reserved by Quorum or Kubernetes: choose another key"),
-            mapValue(value),
+            exactText(value),
         )
         .default({});
 
@@ -126,7 +126,7 @@ export const podSchema = z.strictObject({
                 .string()
                 .regex(QUALIFIED_NAME, "must be the key of a label")
                 .regex(NOT_OWN_LABELS, "is set by Quorum itself, from zones and disks: remove it"),
-            mapValue(labelValue),
+            exactText(labelValue),
         )
         .default({}),
     /**

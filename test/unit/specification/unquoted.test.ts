@@ -62,6 +62,21 @@ test.each([
     ],
     // `pulumi config set` has rewritten the file.
     ["pod: { labels: { cost: 83 } }", '{"labels":{"cost":83}}', "as you first wrote it"],
+    [
+        "pod: { serviceAccountAnnotations: { account: 83 } }",
+        '{"serviceAccountAnnotations":{"account":83}}',
+        "as you first wrote it",
+    ],
+    [
+        "pod: { tolerations: [{ key: a, value: 8 }] }",
+        '{"tolerations":[{"key":"a","value":8}]}',
+        "as you first wrote it",
+    ],
+    [
+        "access: { clients: { type: NodePort, annotations: { a: 8 } } }",
+        '{"clients":{"type":"NodePort","annotations":{"a":8}}}',
+        "as you first wrote it",
+    ],
     ["replicas: 011", "9", "changes it to 9. Write it without zeros in front"],
 ])("%s is refused", async (line, arrived, reason) => {
     expect(await inStack(line, arrived)).toEqual([expect.stringContaining(reason)]);
