@@ -1,6 +1,6 @@
 // The third answer: what needs a person, and what that person should do. States that pass by themselves are left out. Pure.
 
-import { KEEP } from "../../components/plan/kept-data";
+import { KEEP, RELEASED } from "../../components/plan/kept-data";
 import { POD_ANNOTATION } from "../../components/plan/description";
 import { addOnServices, objectNames, podOf } from "../../components/plan/names";
 import { STALE_SECONDS } from "../../components/pod/report";
@@ -66,15 +66,18 @@ export function hindranceOf(situation: Situation, member: Member): Problem | und
 
 /** Objects that a person has released from the guard of kept data, and has not deleted. */
 function released(situation: Situation): Problem[] {
-    const { namespaceObject, claims } = situation;
+    const { namespaceObject, claims, secrets = [] } = situation;
     const objects = [
         ...(namespaceObject ? [["namespace", namespaceObject.metadata] as const] : []),
         ...claims.map(({ metadata }) => ["pvc", metadata] as const),
+        ...secrets
+            .filter(({ name }) => name === objectNames(situation).credentials)
+            .map((metadata) => ["secret", metadata] as const),
     ];
     return objects
         .filter(
             ([, { annotations, deletionTimestamp }]) =>
-                annotations?.[KEEP] === "false" && !deletionTimestamp,
+                annotations?.[KEEP] === RELEASED && !deletionTimestamp,
         )
         .map(([kind, { name }]) => ({
             what: `Kubernetes no longer refuses to delete the data in ${kind} ${name}`,
@@ -140,7 +143,7 @@ function missingMounts(situation: Situation): Problem[] {
             what: `ConfigMap ${name} was deleted, and no member can start without it`,
             remedy: `Recreate it: ${REFRESH}`,
         })),
-        ...missing(secrets, situation.secrets ?? secrets).map((name) =>
+        ...missing(secrets, situation.secrets ? namesOf(situation.secrets) : secrets).map((name) =>
             missingSecret(situation, name, "no member can start"),
         ),
     ];

@@ -18,8 +18,8 @@ export interface Snapshot extends Cluster {
     readonly nodes: readonly Resource<"nodes">[];
     readonly services: readonly Metadata[];
     readonly configMaps: readonly Metadata[];
-    /** The names of the namespace's Secrets. Left out if the login may not list them. */
-    readonly secrets?: readonly string[] | undefined;
+    /** All Secrets of the namespace, because members also mount those of others. Left out if the login may not list them. */
+    readonly secrets?: readonly Metadata[] | undefined;
     /** Left out if the login may not read it. */
     readonly namespaceObject?: Resource<"namespaces"> | undefined;
     readonly record?: Resource<"endpointslices"> | undefined;
@@ -54,7 +54,9 @@ export async function readSnapshot(
         nodes,
         services: kubernetes.listMetadata("services", ...ours),
         configMaps: kubernetes.listMetadata("configmaps", ...ours),
-        secrets: toJudge ? readSecretNames(kubernetes, namespace) : Promise.resolve(undefined),
+        secrets: toJudge
+            ? unless([403], kubernetes.listMetadata("secrets", { namespace }, {}))
+            : Promise.resolve(undefined),
         namespaceObject: toJudge
             ? unless([403], kubernetes.find("namespaces", { name: namespace }))
             : Promise.resolve(undefined),
@@ -81,12 +83,6 @@ async function readNodes(kubernetes: Kubernetes, pods: Snapshot["pods"]) {
     const names = new Set(members.flatMap(({ spec }) => spec?.nodeName ?? []));
     const read = (name: string) => unless([403], kubernetes.find("nodes", { name }));
     return (await Promise.all([...names].map(read))).filter((node) => node !== undefined);
-}
-
-/** Members also mount Secrets that others have made, without Quorum's labels. */
-async function readSecretNames(kubernetes: Kubernetes, namespace: string) {
-    const found = await unless([403], kubernetes.listMetadata("secrets", { namespace }, {}));
-    return found?.map(({ name }) => name);
 }
 
 /** `Promise.all` for the values of an object. */

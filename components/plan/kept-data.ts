@@ -4,15 +4,16 @@
 import type { ClusterSpec } from "../specification/spec";
 import { clusterLabels, clusterSelector, objectNames, selectorText } from "./names";
 
-/** As an annotation with the value `false`, it lets an object be deleted. As a finalizer, it guards an object where there is no policy. */
+/** As an annotation with the value `RELEASED`, it lets an object be deleted. As a finalizer, it guards an object where there is no policy. */
 export const KEEP = "quorum.dev/keep";
+export const RELEASED = "false";
 
 /** A strategic merge patch of an object's metadata that removes the finalizer, and no other. */
 export const WITHOUT_FINALIZER = { "$deleteFromPrimitiveList/finalizers": [KEEP] };
 
 /** Lets objects (`KIND/NAME`) be deleted, whether the policy or the finalizer guards them. */
 export function release(namespace: string, objects: readonly string[]): string {
-    const metadata = { annotations: { [KEEP]: "false" }, ...WITHOUT_FINALIZER };
+    const metadata = { annotations: { [KEEP]: RELEASED }, ...WITHOUT_FINALIZER };
     return `kubectl --namespace ${namespace} patch ${objects.join(" ")} -p '${JSON.stringify({ metadata })}'`;
 }
 
@@ -62,7 +63,7 @@ export function guardObjects(spec: Named, guarded: Guarded, uid: string) {
 const label = (name: string) => `oldObject.metadata.?labels[?"${name}"].orValue("")`;
 
 const isReleased = (object: string) =>
-    `${object}.metadata.?annotations[?"${KEEP}"].orValue("") == "false"`;
+    `${object}.metadata.?annotations[?"${KEEP}"].orValue("") == "${RELEASED}"`;
 
 /** The expressions read names from `oldObject`, because a request that deletes a whole collection has none. */
 function policyOf(spec: Named, { claims, passwords }: Guarded) {
@@ -75,7 +76,7 @@ function policyOf(spec: Named, { claims, passwords }: Guarded) {
         `${isOurs} && ${isKept} && !(${isReleased("namespaceObject")})`;
     const kept = `the database ${name} (storage.onDelete keep)`;
     const releasing = (kind: string) =>
-        `kubectl --namespace ${namespace} annotate --overwrite ${kind} " + oldObject.metadata.name + " ${KEEP}=false`;
+        `kubectl --namespace ${namespace} annotate --overwrite ${kind} " + oldObject.metadata.name + " ${KEEP}=${RELEASED}`;
     const rules = [
         {
             resource: "namespaces",

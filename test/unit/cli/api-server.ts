@@ -103,7 +103,7 @@ export class ApiServer {
             );
         if (kind === "secrets" && !snapshot.secrets) return 403;
         const items = {
-            secrets: snapshot.secrets?.map((name) => ({ metadata: { name } })),
+            secrets: snapshot.secrets?.map((metadata) => ({ metadata })),
             pods: snapshot.pods,
             statefulsets: snapshot.statefulSets,
             persistentvolumeclaims: snapshot.claims,

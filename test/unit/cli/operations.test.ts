@@ -204,11 +204,11 @@ describe("restart", () => {
     test.each<[string, (api: ApiServer) => unknown]>([
         [
             "Secret orders-credentials is missing",
-            ({ scene }) => (scene.more.secrets = ["orders-certificates"]),
+            ({ scene }) => (scene.more.secrets = [{ name: "orders-certificates" }]),
         ],
         [
             "Secret orders-certificates is missing",
-            ({ scene }) => (scene.more.secrets = ["orders-credentials"]),
+            ({ scene }) => (scene.more.secrets = [{ name: "orders-credentials" }]),
         ],
         [
             "ConfigMap orders-scripts-1 was deleted",

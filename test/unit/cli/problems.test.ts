@@ -143,6 +143,15 @@ test.each<[string, (scene: Scene) => unknown, string]>([
         "kubectl --namespace shop annotate namespace shop quorum.dev/keep-",
     ],
     [
+        "Kubernetes no longer refuses to delete the data in secret orders-credentials",
+        (s) =>
+            (s.more.secrets = [
+                { name: "orders-certificates" },
+                { name: "orders-credentials", annotations: { "quorum.dev/keep": "false" } },
+            ]),
+        "kubectl --namespace shop annotate secret orders-credentials quorum.dev/keep-",
+    ],
+    [
         `Claim ${B} is being deleted, and no new pod can use it`,
         (s) =>
             (s.of(B).claim = {
@@ -294,7 +303,7 @@ test.each<[string, (scene: Scene) => unknown, string]>([
     ],
     [
         "Secret orders-credentials is missing, so no member can start",
-        (s) => (s.more.secrets = ["orders-certificates"]),
+        (s) => (s.more.secrets = [{ name: "orders-certificates" }]),
         "Restart no member",
     ],
     [
