@@ -73,8 +73,8 @@ test.each([
         "as you first wrote it",
     ],
     [
-        "access: { clients: { type: NodePort, annotations: { a: 8 } } }",
-        '{"clients":{"type":"NodePort","annotations":{"a":8}}}',
+        "access: { clients: { type: NodePort, sourceRanges: [10.0.0.0/8], annotations: { a: 8 } } }",
+        '{"clients":{"type":"NodePort","sourceRanges":["10.0.0.0/8"],"annotations":{"a":8}}}',
         "as you first wrote it",
     ],
     ["replicas: 011", "9", "changes it to 9. Write it without zeros in front"],
