@@ -8,6 +8,7 @@ import { faultSteps } from "../steps/faults.js";
 import { featureSteps } from "../steps/features.js";
 import { switchoverWithNodePort } from "../steps/node-port.js";
 import { lostZone, outageOfAll, lostDisk, olderCopy } from "../steps/outages.js";
+import { movingPrimary } from "../steps/pooler.js";
 import { newImage, deletedPods, killedPrimary, restartOfAll } from "../steps/restarts.js";
 import { added, retired, returned, failedJob } from "../steps/scaling.js";
 import { formed, unchanged, adopted } from "../steps/stack.js";
@@ -21,6 +22,9 @@ journey(postgresql, {
         ...featureSteps.postgresql,
         ...engineSteps.postgresql,
         ...faultSteps.postgresql,
-        ...[lostZone, outageOfAll, lostDisk, olderCopy, adopted],
+        ...[lostZone, outageOfAll, lostDisk, olderCopy],
+        // From this step on `wal_level` is logical, so the loss of a leader without replicas needs `failover:`.
+        movingPrimary,
+        adopted,
     ],
 });

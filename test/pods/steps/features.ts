@@ -10,7 +10,6 @@ import {
     verified,
     wholeArchive,
 } from "./backup.js";
-import { movingPrimary } from "./pooler.js";
 import { newCertificate, newPasswords } from "./rotation.js";
 import { changedUsers, confinedUsers } from "./users.js";
 
@@ -21,14 +20,7 @@ export const featureSteps: Record<
     "postgresql" | "mysqlGroup" | "mysqlAsync" | "mongodb",
     Step<FaultSubject>[]
 > = {
-    postgresql: [
-        ...OF_EACH_ENGINE,
-        confinedUsers,
-        movingPrimary,
-        storeAway,
-        verified,
-        lostArchiveSlot,
-    ],
+    postgresql: [...OF_EACH_ENGINE, confinedUsers, storeAway, verified, lostArchiveSlot],
     mysqlGroup: OF_EACH_ENGINE,
     mysqlAsync: [...inSoak(newPasswords), wholeArchive],
     mongodb: [...OF_EACH_ENGINE, baseFromSecondary],
