@@ -1,6 +1,8 @@
 // What each agent reports about its member. The reports are in the ConfigMap `<cluster>-reports`, with one key for each member. So
 // `quorum status` needs only the right to read, and no member has to answer it.
 
+import type { Standing } from "./stops";
+
 /** Something that a person should put right. */
 export interface Problem {
     /** What is wrong, as a sentence without its full stop. */
@@ -71,6 +73,8 @@ export interface Report {
     /** The error of a server that does not answer. */
     readonly silence?: string | undefined;
     readonly waiting?: Waiting | undefined;
+    /** The member's long work, and whether it could take over. Left out if the server does not answer. */
+    readonly standing?: Standing | undefined;
     /** In bytes. `isFull`: too little is free for writes. */
     readonly disk?: { readonly free: number; readonly size: number; readonly isFull: boolean };
     /** Only with `storage.maxSize`. */
