@@ -41,6 +41,32 @@ const OPTIONS: MongoClientOptions = {
  */
 const INTERNAL_OPTIONS = { minPoolSizeCheckFrequencyMS: 60 * 1000 };
 
+function connect(client: MongoClient): Promise<unknown> {
+    // After a refused connection the driver would try again until its time is up.
+    const opened = new Promise((resolve, reject) => {
+        client.once("serverHeartbeatFailed", ({ failure }) => reject(failure));
+        client.connect().then(resolve, reject);
+    });
+    return within(COMMAND_SECONDS, opened);
+}
+
+/** Logs in through a Service on a new connection, and closes it. */
+export async function logInAsApplication(pod: Pod, service: string): Promise<void> {
+    const { database } = pod.cluster;
+    const client = new MongoClient(`mongodb://${pod.serviceHost(service)}:${PORT}`, {
+        ...OPTIONS,
+        ca: pod.certificate("ca.crt"),
+        auth: { username: database, password: pod.password("app-password") },
+        authSource: database,
+    });
+    try {
+        await connect(client);
+        await within(COMMAND_SECONDS, client.db(database).command({ ping: 1 }));
+    } finally {
+        client.close().catch(() => undefined);
+    }
+}
+
 /** `authorities` returns the certificates that are trusted now. */
 export function sender(pod: Pod, authorities = () => [pod.certificate("ca.crt")]): Send {
     const clients = new Map<string, { client: MongoClient; opened: Promise<unknown> }>();
@@ -54,12 +80,7 @@ export function sender(pod: Pod, authorities = () => [pod.certificate("ca.crt")]
             }),
         });
         Object.assign(client.options, INTERNAL_OPTIONS);
-        // After a refused connection the driver would try again until its time is up.
-        const opened = new Promise((resolve, reject) => {
-            client.once("serverHeartbeatFailed", ({ failure }) => reject(failure));
-            client.connect().then(resolve, reject);
-        });
-        return { client, opened: within(COMMAND_SECONDS, opened) };
+        return { client, opened: connect(client) };
     };
     return async (target, command) => {
         const { member, isAnonymous, login, certifiedAs } = target;
