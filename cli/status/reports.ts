@@ -30,6 +30,21 @@ const REPORT: z.ZodType<Report> = z.object({
         .optional(),
     silence: text.optional(),
     waiting: z.object({ reason: text, remedy: text.optional() }).optional(),
+    standing: z
+        .object({
+            role: z.enum(["primary", "replica"]).optional(),
+            work: z.array(
+                z.object({
+                    kind: z.enum(["schema change", "gives a copy", "gets a copy"]),
+                    what: text,
+                    seconds: z.number().optional(),
+                    percent: z.number().optional(),
+                }),
+            ),
+            delay: text.optional(),
+            mayBeChosen: z.boolean().optional(),
+        })
+        .optional(),
     disk: z.object({ free: z.number(), size: z.number(), isFull: z.boolean() }).optional(),
     growth: z
         .object({
