@@ -12,8 +12,12 @@ export interface Target {
     readonly database?: string;
     /** Whether the command is sent without a login. Default: it is sent as the user `quorum`. */
     readonly isAnonymous?: boolean;
-    /** Another login, of an account in the database `admin`. */
-    readonly login?: { readonly username: string; readonly password: string };
+    /** Another login, for this command only. Its account is in the database `source`, by default `admin`. */
+    readonly login?: {
+        readonly username: string;
+        readonly password: string;
+        readonly source?: string;
+    };
     /** The name for which the server's certificate must be valid. Default: the member's host name. */
     readonly certifiedAs?: string;
 }
@@ -77,6 +81,7 @@ export function sender(pod: Pod, authorities = () => [pod.certificate("ca.crt")]
             ...(certifiedAs !== undefined && { servername: certifiedAs }),
             ...(!isAnonymous && {
                 auth: login ?? { username: "quorum", password: pod.password("admin-password") },
+                authSource: login?.source ?? "admin",
             }),
         });
         Object.assign(client.options, INTERNAL_OPTIONS);
@@ -87,9 +92,12 @@ export function sender(pod: Pod, authorities = () => [pod.certificate("ca.crt")]
         const key = JSON.stringify([member, isAnonymous, login, certifiedAs]);
         const entry = clients.get(key) ?? open(target);
         clients.set(key, entry);
-        const drop = (error: unknown): never => {
+        const close = () => {
             if (clients.get(key) === entry) clients.delete(key);
             entry.client.close().catch(() => undefined);
+        };
+        const drop = (error: unknown): never => {
+            close();
             throw error;
         };
         await entry.opened.catch(drop);
@@ -99,8 +107,10 @@ export function sender(pod: Pod, authorities = () => [pod.certificate("ca.crt")]
         // A client keeps its password for further connections. After a rotation only a new client has the right one.
         const isUsable = (error: unknown) =>
             isServerError(error) && (isAnonymous ?? !hasCode(error, CODES.AuthenticationFailed));
-        return within("hello" in command ? CONNECT_SECONDS : COMMAND_SECONDS, answer).catch(
-            (error: unknown) => (isUsable(error) ? Promise.reject(error as Error) : drop(error)),
-        );
+        return within("hello" in command ? CONNECT_SECONDS : COMMAND_SECONDS, answer)
+            .catch((error: unknown) =>
+                isUsable(error) ? Promise.reject(error as Error) : drop(error),
+            )
+            .finally(() => login && close());
     };
 }
