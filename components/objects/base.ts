@@ -2,6 +2,7 @@
 
 import type * as pulumi from "@pulumi/pulumi";
 import { majorOf } from "../specification/series";
+import { updateIn } from "../plan/description";
 import { certifiedOutside } from "../plan/outside";
 import type { Running } from "../running/running";
 import type { AcceptedSpec } from "../rules/accept";
@@ -36,7 +37,8 @@ export function registerBase(cluster: Cluster, args: BaseArgs) {
         exists: args.running?.hasPasswords,
     });
     const access = new Access(cluster);
-    const record = registerRecord(cluster.below(access), newestOf(cluster, args), args);
+    const newest = newestOf(cluster, args);
+    const record = registerRecord(cluster.below(access), newest, args);
     if (args.hasAdmissionPolicy) {
         registerPolicy(cluster);
     }
@@ -57,6 +59,8 @@ export function registerBase(cluster: Cluster, args: BaseArgs) {
         passwords: passwords.values,
         access,
         record,
+        /** What the record says about this update. */
+        update: updateIn(newest),
         /** The certificate of the members' CA. */
         authority: certificates.authority,
         /** The same cluster, whose further objects wait for the base objects. */

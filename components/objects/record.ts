@@ -2,6 +2,7 @@
 
 import * as k8s from "@pulumi/kubernetes";
 import * as pulumi from "@pulumi/pulumi";
+import { COMPLETED_ANNOTATION } from "../plan/description";
 import { objectNames, STACK_ID_ANNOTATION } from "../plan/names";
 import { annotationOf, annotationsOf, type ClusterRecord } from "../pod/record";
 import type { Engine } from "../engines/engine";
@@ -103,7 +104,7 @@ function registerSlice(
  */
 export function registerReached(
     { spec, named, metadata, options, adoptingProvider }: Cluster,
-    reached: Reached & { readonly holder: pulumi.Output<string> },
+    reached: Reached & { readonly holder: pulumi.Output<string>; readonly update?: string },
     hooks?: pulumi.ResourceHookBinding,
 ): void {
     const name = objectNames(spec).reached;
@@ -112,7 +113,10 @@ export function registerReached(
         {
             metadata: {
                 ...metadata(name),
-                annotations: { [STACK_ID_ANNOTATION]: reached.holder },
+                annotations: {
+                    [STACK_ID_ANNOTATION]: reached.holder,
+                    ...(reached.update !== undefined && { [COMPLETED_ANNOTATION]: reached.update }),
+                },
             },
             data: writeReached(reached),
         },

@@ -5,6 +5,15 @@ export const DESCRIPTION_ANNOTATION = "quorum.dev/description";
 /** Annotation of a member's StatefulSet: a hash of the pod that Pulumi wants. */
 export const POD_ANNOTATION = "quorum.dev/pod";
 
+/** Annotation of the result of the last completed update: {@link updateIn} of the cluster record that this update has written. */
+export const COMPLETED_ANNOTATION = "quorum.dev/completed";
+
+const UPDATE_FIELDS = ["plan", "pods", "wantedMajor", "rotate", "users", "userPasswords"] as const;
+
+/** The fields of the cluster record that an update writes at its start, as one text. */
+export const updateIn = (record: Partial<Record<(typeof UPDATE_FIELDS)[number], string>>): string =>
+    UPDATE_FIELDS.map((field) => record[field] ?? "").join();
+
 export interface Description {
     /** The engine's name for people. */
     readonly title: string;
