@@ -1,6 +1,7 @@
 // `quorum restart`: replaces the members' pods one by one, the primary last. Each member hands over by itself before it stops.
 
 import { podOf } from "../../components/plan/names";
+import { newsOf, whyNotStop } from "../../components/pod/stops";
 import { SYSTEM_CLOCK, waitFor } from "../../components/pod/wait";
 import type { Cluster } from "../clusters";
 import { Failure } from "../failure";
@@ -32,7 +33,20 @@ export async function restart(
     let situation = await read();
     const waiting = new Set(chosenOf(situation, member));
     while (waiting.size > 0) {
+        let why: string | undefined;
+        await waitFor({ seconds: timeout, every: 2, clock }, async () => {
+            const before = why;
+            if (before !== undefined) situation = await read().catch(() => situation);
+            why = whyNotYet(situation, nextOf(situation, waiting), before !== undefined);
+            if (why && newsOf(why) !== newsOf(before ?? "")) print(`Waiting, because ${why}.`);
+            return why === undefined;
+        });
         const next = nextOf(situation, waiting);
+        if (why !== undefined) {
+            throw new Failure(
+                `${next.name} is not restarted: ${why}. Try again when that has ended, or with a longer --timeout.`,
+            );
+        }
         refuseIfUnsafe(situation, next);
         print(`Restarting ${next.name}.`);
         await kubernetes.delete("pods", next.pod!.metadata);
@@ -76,10 +90,23 @@ function nextOf({ members }: Situation, waiting: ReadonlySet<string>): Member {
     );
 }
 
+/** The check of every planned stop. The restart of a member that is down is a repair, and waits only for that member's own work. */
+function whyNotYet({ members }: Situation, next: Member, hasWaited: boolean): string | undefined {
+    const standings = (isUp(next) ? members : [next]).flatMap(({ name, report }) =>
+        report?.standing ? [[name, report.standing] as const] : [],
+    );
+    // After its work, a member needs some time to catch up.
+    const behind = members.filter((each) => hasWaited && each !== next && !isUp(each));
+    const why =
+        whyNotStop(new Map(standings), { member: next.name }) ??
+        behind.map(({ name }) => `${name} is not ready`).at(0);
+    return why && printable(why);
+}
+
 function refuseIfUnsafe(situation: Situation, next: Member): void {
     const away = situation.members.filter((each) => each !== next && !isUp(each));
     const advice = `This says what to do: ${quorum(situation, "status")}`;
-    // The status advises a restart for a server that hangs, however many of them hang.
+    // Several servers may hang at once.
     const way =
         ["down", "unready"].includes(next.state) && next.pod
             ? `Its server may still vote. If you are sure that it hangs: ${kubectl(situation, `delete pod ${podOf(next.name)}`)}`

@@ -4,14 +4,17 @@
 import type * as k8s from "@pulumi/kubernetes";
 import * as pulumi from "@pulumi/pulumi";
 import { isDeepStrictEqual } from "util";
+import { allowedBy } from "../specification/allowances";
 import { at } from "../specification/input";
 import { asKnown } from "../specification/late";
 import { Refusal } from "../specification/refusal";
-import { ownerIn } from "../plan/names";
+import { objectNames, ownerIn } from "../plan/names";
 import { PLAN_ANNOTATION } from "../pod/plans";
+import { refusalOfRestart } from "../pod/stops";
 import { rerunJob } from "../running/rerun";
 import { POD_ANNOTATION } from "../plan/description";
 import type { Running } from "../running/running";
+import { readStandings, waitForRestart } from "../running/stops";
 import { knowsHooks, revealed, valueIfKnown } from "../running/update";
 import { memberContainers } from "../engines/containers";
 import { membersOf } from "../rules/accept";
@@ -77,8 +80,24 @@ export function memberHooks(
             await guard.judgeRestart(member);
             await (rerun ??= checkAgain());
         }
+        if (differs("spec", "template")) await awaitRestart(cluster, member);
     });
     return { beforeCreate: [beforeCreate], beforeUpdate: [beforeUpdate] };
+}
+
+/** Long work may have begun since the check before the first restart. */
+async function awaitRestart({ spec, facts, connection }: Cluster, member: string): Promise<void> {
+    if (!connection || pulumi.runtime.isDryRun()) return;
+    const reports = { namespace: spec.namespace, name: objectNames(spec).reports };
+    const why = await waitForRestart({
+        member,
+        ignored: allowedBy("membersAway", spec.allowChanges),
+        read: () => readStandings(connection, reports),
+        tell: (line) => pulumi.log.info(line),
+    });
+    if (why === undefined) return;
+    const members = facts.members.map(({ name }) => name);
+    throw new Refusal(refusalOfRestart(`${spec.name}: ${member} was not restarted`, why, members));
 }
 
 /** The hooks of the record of a completed update. The next update trusts it, so no member may have been left out. */

@@ -6,13 +6,14 @@ import type * as k8s from "@pulumi/kubernetes";
 import { allowedBy } from "../specification/allowances";
 import { objectNames } from "../plan/names";
 import type { UpgradeCheckPlan } from "../pod/plans";
+import { WORK_SECONDS } from "../pod/stops";
 import { jobContainers } from "../engines/containers";
 import { recordAccess } from "../engines/shared";
 import { registerAccount } from "./account";
 import type { Cluster } from "./cluster";
 import { ofUpdate, registerJob } from "./job";
 
-/** Time limit of the check, in seconds. The check waits for an election, but not until data is copied. */
+/** Time limit of the check, in seconds. The check waits for an election. Its wait for long work comes on top. */
 const SECONDS = 300;
 
 /** Registers the job, which members wait for. It runs again when their pods or its plan change. */
@@ -33,7 +34,7 @@ export function registerUpgradeCheck(cluster: Cluster): k8s.batch.v1.Job {
         component,
         containers: jobContainers(engine, facts, component, engine.upgradeCheck(facts), plan),
         env: ofUpdate("pods", files.roles),
-        seconds: SECONDS,
+        seconds: SECONDS + WORK_SECONDS,
         retries: 0,
         account: registerAccount(cluster, cluster.metadata(name, component), access),
     });

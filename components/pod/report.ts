@@ -1,8 +1,6 @@
 // What each agent reports about its member. The reports are in the ConfigMap `<cluster>-reports`, with one key for each member. So
 // `quorum status` needs only the right to read, and no member has to answer it.
 
-import type { Standing } from "./stops";
-
 /** Something that a person should put right. */
 export interface Problem {
     /** What is wrong, as a sentence without its full stop. */
@@ -33,6 +31,37 @@ export interface Observation {
     readonly version?: string | undefined;
     /** What only the engine can know. The agent and `quorum status` notice full disks, pods that do not run, and the like. */
     readonly problems?: readonly Problem[] | undefined;
+}
+
+/** Work that a stop would throw away, or that writes would wait for after a handover. */
+export interface Work {
+    /** A schema change includes an index build. A copy is for another member, or for a base backup. */
+    readonly kind: "schema change" | "gives a copy" | "gets a copy";
+    /** A clause that follows the member's name: "repeats a schema change of app.orders". It has no text of a statement. */
+    readonly what: string;
+    /** How long it has been running. Left out if the server does not say. */
+    readonly seconds?: number | undefined;
+    /** How much of it, or of its present phase, is done. Left out if the server does not say. */
+    readonly percent?: number | undefined;
+}
+
+/** What a planned stop must know about one member. */
+export interface Standing {
+    /** Left out while the member takes no part, and for one that can never lead. */
+    readonly role?: "primary" | "replica" | undefined;
+    readonly work: readonly Work[];
+    /** Why a replica could not accept writes within seconds, as a clause that follows its name: "is 40 s behind". */
+    readonly delay?: string | undefined;
+    /** Set if the database may choose this replica as the next primary, although it has a delay. */
+    readonly mayBeChosen?: boolean | undefined;
+}
+
+/** A login of the application's user that keeps failing. */
+export interface FailedLogin {
+    readonly service: string;
+    /** `network`: no verified server has answered. `server`: one has answered with another error than that of a wrong password. */
+    readonly cause: "password" | "server" | "network";
+    readonly message: string;
 }
 
 /** Why a member's database is not started yet. */
@@ -75,6 +104,8 @@ export interface Report {
     readonly waiting?: Waiting | undefined;
     /** The member's long work, and whether it could take over. Left out if the server does not answer. */
     readonly standing?: Standing | undefined;
+    /** The Services through which the application's login keeps failing. Left out while the member tries none. */
+    readonly failedLogins?: readonly FailedLogin[] | undefined;
     /** In bytes. `isFull`: too little is free for writes. */
     readonly disk?: { readonly free: number; readonly size: number; readonly isFull: boolean };
     /** Only with `storage.maxSize`. */

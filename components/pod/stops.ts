@@ -3,28 +3,9 @@
 // An engine only says what a member is doing (`Standing`). The preStop hook and the jobs ask the servers for that. `quorum restart` and the
 // rolling update of Pulumi take it from the members' reports.
 
-/** Work that a stop would throw away, or that writes would wait for after a handover. */
-export interface Work {
-    /** A schema change includes an index build. A copy is for another member, or for a base backup. */
-    readonly kind: "schema change" | "gives a copy" | "gets a copy";
-    /** A clause that follows the member's name: "repeats a schema change of app.orders". It has no text of a statement. */
-    readonly what: string;
-    /** How long it has been running. Left out if the server does not say. */
-    readonly seconds?: number | undefined;
-    /** How much of it, or of its present phase, is done. Left out if the server does not say. */
-    readonly percent?: number | undefined;
-}
+import { type Report, STALE_SECONDS, type Standing, type Work } from "./report";
 
-/** What a planned stop must know about one member. */
-export interface Standing {
-    /** Left out while the member takes no part. */
-    readonly role?: "primary" | "replica" | undefined;
-    readonly work: readonly Work[];
-    /** Why a replica could not accept writes within seconds, as a clause that follows its name: "is 40 s behind". */
-    readonly delay?: string | undefined;
-    /** Set if the database may choose this replica as the next primary, although it has a delay. */
-    readonly mayBeChosen?: boolean | undefined;
-}
+export type { Standing, Work };
 
 /** Asks one member's server. Rejects if that does not answer. */
 export type AskStanding = (member: string) => Promise<Standing>;
@@ -39,6 +20,15 @@ export interface PlannedStop {
     readonly successor?: string;
 }
 
+/** How long an update waits for long work before it refuses, in seconds. */
+export const WORK_SECONDS = 600;
+
+/**
+ * After a wait, the check must pass for so many seconds. At the end of a schema change there is a moment in which the primary has ended it,
+ * and no replica has begun to repeat it.
+ */
+export const CLEAR_SECONDS = 2;
+
 /** The most pieces of work that a member names. */
 export const MOST_WORK = 5;
 
@@ -49,6 +39,9 @@ export function describeWork({ what, seconds, percent }: Work): string {
     ];
     return progress.length > 0 ? `${what} (${progress.join(", ")})` : what;
 }
+
+/** A text without its numbers. A number of seconds or a percentage that changes is no news. */
+export const newsOf = (text: string): string => text.replaceAll(/\d+ (s|%|MB)/g, "");
 
 export const givesCopy = (standing: Standing | undefined): boolean =>
     standing?.work.some(({ kind }) => kind === "gives a copy") ?? false;
@@ -74,6 +67,42 @@ function whyNoSuccessor(standings: Standings, { member, successor }: PlannedStop
         delayed.length < replicas.length && !delayed.some(([, each]) => each.mayBeChosen);
     if (hasSuccessor || delayed.length === 0) return undefined;
     return `writes would wait for the next primary: ${delayed.map(([name, { delay }]) => `${name} ${delay!}`).join("; ")}`;
+}
+
+/** The refusal of an update that would restart members. `outcome` is a clause: "no member was restarted". */
+export function refusalOfRestart(outcome: string, why: string, members: readonly string[]): string {
+    const named = members.filter((member) => why.includes(`${member} `));
+    return (
+        `${outcome}, because ${why}. Run pulumi up again when that has ended: quorum status shows it. ` +
+        `To go on all the same, which may stop writes for long: quorum:allowChanges ["membersAway:${named.join(",")}"]`
+    );
+}
+
+/** The standings in the ConfigMap with the reports, without those that are out of date. `now` is in milliseconds since 1970. */
+export function standingsIn(reports: Readonly<Record<string, string>>, now: number): Standings {
+    const entries = Object.entries(reports).flatMap(([member, json]) => {
+        try {
+            const { at, standing } = JSON.parse(json) as Report;
+            const isCurrent = now - Date.parse(at) <= STALE_SECONDS * 1000;
+            return isCurrent && standing ? [[member, checked(standing)] as const] : [];
+        } catch {
+            return [];
+        }
+    });
+    return new Map(entries);
+}
+
+/** Every member may write every report, so its texts get no control characters into a terminal. */
+function checked({ role, work, delay, mayBeChosen }: Standing): Standing {
+    const text = (value: string) => value.slice(0, 200).replaceAll(/\p{C}/gu, "?");
+    const number = (value: unknown) => (typeof value === "number" ? value : undefined);
+    return {
+        ...{ role, mayBeChosen, delay: delay === undefined ? undefined : text(delay) },
+        work: work.slice(0, MOST_WORK).map(({ kind, what, seconds, percent }) => ({
+            ...{ kind, what: text(what) },
+            ...{ seconds: number(seconds), percent: number(percent) },
+        })),
+    };
 }
 
 /** Asks these members at once. */

@@ -13,7 +13,7 @@ import { nearest } from "./nearest";
  * - `image`: an image of another vendor, one that contradicts `version`, or one without the named libraries
  * - `kubernetes`: the update uses another Kubernetes cluster than the last one, and looks for the database's objects there
  * - `majorityLeaves`: the named members, half of all or more, leave at once
- * - `membersAway`: members are restarted although the named ones are down
+ * - `membersAway`: members are restarted although the named ones are down, behind, or busy with long work
  * - `passwords`: the named database gets the passwords that Pulumi once generated, because their Secret is gone and no member is ready
  * - `rehearsal`: the named change is made although its rehearsal has failed, or is required and missing
  * - `room`: members are created although Kubernetes has no room for them; the entry names the members, or what is missing

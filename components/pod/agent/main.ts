@@ -15,6 +15,7 @@ import { tendStamp } from "./counting";
 import { ENDPOINT_SECONDS, completeEndpoint } from "./endpoint";
 import { DiskGrowth, GROWTH_SECONDS } from "./growth";
 import { answerHooks } from "./hooks";
+import { LOGIN_SECONDS, Logins, type LoginVerbs } from "./logins";
 import { every } from "./loops";
 import { Member } from "./member";
 import { collector } from "./metrics";
@@ -37,14 +38,14 @@ const HANDLER_SECONDS = 10;
 export const openMember = <Own>(pod: Pod): Member<Own> =>
     new Member(pod, pod.readPlan() as AgentPlan<Own>, variable("QUORUM_POD_IP"));
 
-export function runAgent({ verbs, commands }: Agent): void {
+export function runAgent({ verbs, logins, commands }: Agent): void {
     runCommand({
         run: (pod) => {
             // Kubernetes stops the agent after the database's container has ended.
             process.removeAllListeners("SIGTERM").on("SIGTERM", () => process.exit(0));
             process.on("unhandledRejection", (error) => pod.log(messageOf(error)));
             const member = openMember<never>(pod);
-            return run(member, verbs(member));
+            return run(member, verbs(member), logins?.(pod));
         },
         "show-passwords": (pod, [engine = ""]) =>
             Promise.resolve(JSON.stringify(secretOf(pod, engine))).then(console.log),
@@ -53,11 +54,12 @@ export function runAgent({ verbs, commands }: Agent): void {
     });
 }
 
-async function run(member: Member, verbs: AgentVerbs): Promise<never> {
+async function run(member: Member, verbs: AgentVerbs, loginVerbs?: LoginVerbs): Promise<never> {
     const { pod, plan } = member;
     const observer = new Observer(member, () => verbs.observe());
     const obstacles = new Obstacles(member, observer, verbs.obstacles?.bind(verbs));
     const growth = new DiskGrowth(member);
+    const logins = new Logins(member, observer, loginVerbs);
     const metrics = collector(member, { observer, obstacles, growth }, verbs);
     await answerProbes(member, observer, AGENT_PORT, metrics).catch((error: unknown) => {
         throw new Error(`an agent seems to run in this pod (${messageOf(error)})`);
@@ -75,7 +77,9 @@ async function run(member: Member, verbs: AgentVerbs): Promise<never> {
     every(pod, HANDLER_SECONDS, async () => (await hasMissedItsStop(member)) && process.exit(0));
     every(pod, ENDPOINT_SECONDS, () => completeEndpoint(member));
     every(pod, GROWTH_SECONDS, () => growth.next());
-    every(pod, LOOK_SECONDS, reporter(member, observer, obstacles, growth));
+    const { standing } = verbs.turns;
+    every(pod, LOOK_SECONDS, reporter(member, observer, obstacles, growth, { logins, standing }));
+    if (loginVerbs) every(pod, LOGIN_SECONDS, () => logins.next());
     every(pod, SEARCH_SECONDS, () => obstacles.next());
     if (verbs.hasStamps) every(pod, 1, () => tendStamp(member, observer));
     verbs.run?.();

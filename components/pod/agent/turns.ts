@@ -4,9 +4,12 @@
 // when two nodes are drained past the disruption budget, or by one `kubectl delete pod` with several names. The database would lose its
 // majority. So a member that is told to stop goes on serving until all others take part. Then it takes the turn: it writes its name into the
 // record, which the API server allows only one member. It gives the turn back when it starts again.
+//
+// It also waits for the check of every planned stop (../stops.ts).
 
 import { messageOf } from "../log";
 import { type ClusterRecord, union, without } from "../record";
+import { CLEAR_SECONDS, newsOf, standingsOf, whyNotStop } from "../stops";
 import type { Member } from "./member";
 import { isEnding } from "./removal";
 import type { TurnVerbs } from "./verbs";
@@ -42,9 +45,13 @@ export async function awaitTurn(
         // The container was killed, and has started again: nobody would give the turn back.
         if (awaited === "needs none" || !member.isStopping) return "needs none";
         if (awaited) {
-            settledAt = clock.now() + (verbs.settlingSeconds ?? 0);
-            if (awaited.until !== said) member.log(`${member.name} goes on until ${awaited.until}`);
-            said = awaited.until;
+            const { until, isCheck } = awaited;
+            settledAt = clock.now() + (isCheck ? CLEAR_SECONDS : (verbs.settlingSeconds ?? 0));
+            if (newsOf(until) !== said) member.log(`${member.name} goes on until ${until}`);
+            said = newsOf(until);
+            await verbs
+                .abandonWork?.(since + TURN_SECONDS - clock.now())
+                .catch((error: unknown) => member.log(messageOf(error)));
         } else if (clock.now() >= settledAt) {
             // The write fails if the record has changed since before the others were asked.
             if (await take(record)) return "has it";
@@ -68,7 +75,7 @@ async function awaitedEvent(
     verbs: TurnVerbs,
     record: ClusterRecord,
     isWaiting: boolean,
-): Promise<{ readonly until: string } | "needs none" | undefined> {
+): Promise<{ readonly until: string; readonly isCheck?: true } | "needs none" | undefined> {
     const peers = verbs.peers?.(record) ?? record.members;
     if (peers.length < 2 || !peers.includes(member.name)) return "needs none";
     // It gets no server in this container, and the others may need its server to take part.
@@ -83,6 +90,10 @@ async function awaitedEvent(
     const present = await verbs.takingPart(peers, record).catch((): string[] => []);
     // This is checked only at the beginning: while this member waits, it may lose its leader for a moment.
     if (!isWaiting && !present.includes(member.name)) return "needs none";
+    // This comes first, because long work is often the reason why a member takes no part.
+    const standings = verbs.standing && (await standingsOf(peers, verbs.standing));
+    const why = standings && whyNotStop(standings, { member: member.name });
+    if (why) return { until: `this has ended: ${why}`, isCheck: true };
     const [absent] = without(peers, member.name, ...present);
     if (absent !== undefined) return { until: `${absent} takes part` };
     const isSpared = (await verbs.isSpared?.(record).catch(() => false)) ?? true;

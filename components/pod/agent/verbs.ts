@@ -3,6 +3,8 @@
 import type { Pod } from "../pod";
 import type { ClusterRecord } from "../record";
 import type { Observation } from "../report";
+import type { AskStanding } from "../stops";
+import type { LoginVerbs } from "./logins";
 import type { Member } from "./member";
 import type { Obstacle } from "./obstacles";
 
@@ -45,6 +47,10 @@ export interface TurnVerbs {
     peers?(record: ClusterRecord): readonly string[];
     /** Those of the peers that take part now. A member that does not answer takes no part. */
     takingPart(peers: readonly string[], record: ClusterRecord): Promise<readonly string[]>;
+    /** What a member is doing (../stops.ts). The agent also asks it about its own member every 3 s, for the report. */
+    readonly standing?: AskStanding;
+    /** Ends this member's own work that the replicas could not repeat within so many seconds. Then it stops, whatever they do. */
+    abandonWork?(seconds: number): Promise<unknown>;
     /** Whether the others have copies of everything that this member holds. */
     isSpared?(record: ClusterRecord): Promise<boolean>;
     /** The wait after all others take part again, in seconds, because {@link isSpared} may use data of this age. */
@@ -89,6 +95,8 @@ export interface AgentVerbs {
 /** The agent of one engine. */
 export interface Agent {
     readonly verbs: (member: Member<never>) => AgentVerbs;
+    /** The application's login, which the agent tries for the report. */
+    readonly logins?: (pod: Pod) => LoginVerbs;
     /** Further commands: `node agent.js NAME ARGUMENT...`. */
     readonly commands?: Readonly<Record<string, (pod: Pod, args: string[]) => Promise<void>>>;
 }

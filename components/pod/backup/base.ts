@@ -8,6 +8,8 @@ import type { Position } from "./database";
 import { expire } from "./expiry";
 import { isConflict } from "../kubernetes";
 import { messageOf } from "../log";
+import { memberAt } from "../pod";
+import { givesCopy } from "../stops";
 import {
     currentStatus,
     type DatabaseContext,
@@ -20,21 +22,44 @@ import { backupNames, type Task } from "./task";
 import { formatTime, MINUTE, parseTime, SECOND, secondBefore, type Time } from "./time";
 import { waitFor } from "../wait";
 
-/** How long a base waits for its id, for a member to catch up with the log, and for the log to catch up with the base. In seconds. */
-const PATIENCE = { id: 30, member: 30, log: 120 };
+/**
+ * How long a base waits for its id, for a member to catch up with the log, for the end of another copy, and for the log to catch up with the
+ * base. In seconds.
+ */
+const PATIENCE = { id: 30, member: 30, copy: 12 * 3600, log: 120 };
+/** After so many seconds, a member's report shows a copy that has begun, and none that has ended. */
+const REPORTED_SECONDS = 15;
 
-/** A member that has everything up to a position. A replica is preferred, to spare the primary. */
-export async function findDonor(
+/** A member that has everything up to a position, and gives no other copy. A replica is preferred, to spare the primary. */
+export async function findDonor(context: DatabaseContext, cluster: Cluster, position: Position) {
+    const { clock, log } = context.pod;
+    let said = "";
+    const found = await waitFor({ seconds: PATIENCE.copy, every: 10, clock }, async () => {
+        const { isBusy, ...donors } = await lookForDonor(context, cluster, position);
+        if (!isBusy) return donors;
+        const line = `wait until ${memberAt((donors.replica ?? donors.primary)!)} has given its present copy`;
+        if (line !== said) log((said = line));
+        return undefined;
+    });
+    if (found) return found;
+    throw new Error("the members still give other copies. Try again when quorum status shows none");
+}
+
+async function lookForDonor(
     { pod: { clock }, database }: DatabaseContext,
     cluster: Cluster,
     position: Position,
 ) {
     let primary: string | undefined;
-    const hosts = await cluster.memberHosts();
+    const [hosts, standings] = [await cluster.memberHosts(), await cluster.standings()];
+    const isBusy = (host = "") => givesCopy(standings.get(memberAt(host)));
     const replica = await waitFor(
         { seconds: hosts.length > 1 ? PATIENCE.member : 0, clock },
         async () => {
-            for (const host of hosts) {
+            for (const host of [
+                ...hosts.filter((each) => !isBusy(each)),
+                ...hosts.filter(isBusy),
+            ]) {
                 const mark = await database.mark(cluster, host).catch(() => undefined);
                 if (!mark || !database.includes(mark.position, position)) continue;
                 if (!mark.isPrimary) return host;
@@ -43,7 +68,7 @@ export async function findDonor(
             return undefined;
         },
     );
-    return { replica, primary, isAlone: hosts.length === 1 };
+    return { replica, primary, isAlone: hosts.length === 1, isBusy: isBusy(replica ?? primary) };
 }
 
 export const takeBase = (context: DatabaseContext): Promise<void> =>
@@ -122,14 +147,7 @@ async function storeBase(context: DatabaseContext, archive: Archive, id: string)
     const isLinked = index !== undefined && database.includes(current.position, index.position);
     const head = isLinked ? index.ends.at(-1) : undefined;
     const least = isLinked ? index.position : current.position;
-    const { replica, primary } = await findDonor(context, cluster, least);
-    const donor = replica ?? primary;
-    if (donor === undefined)
-        throw new Error(
-            "no member that answers has caught up. Try again when quorum status shows all members as ready",
-        );
-    pod.log(`copy the data of ${donor.split(".")[0]!}`);
-    const position = await copyFrom(context, donor, data, least);
+    const { donor, position } = await copyFromAny(context, cluster, data, least);
     const { time } = await database.mark(cluster, donor);
     const stored = await archive.putData(id, data);
     files.remove(data);
@@ -148,6 +166,37 @@ async function storeBase(context: DatabaseContext, archive: Archive, id: string)
     throw new Error(
         "the base backup is stored, but the archive's log does not continue it. Correct what quorum status says about the archive, and take another one",
     );
+}
+
+/** How many donors are tried. A new member may have taken the same one in the same moment, and MySQL then refuses the second copy. */
+const DONORS = 3;
+
+async function copyFromAny(
+    context: DatabaseContext,
+    cluster: Cluster,
+    data: string,
+    least: Position,
+) {
+    const { pod, files } = context;
+    for (let left = DONORS; ; left--) {
+        const { replica, primary } = await findDonor(context, cluster, least);
+        const donor = replica ?? primary;
+        if (donor === undefined)
+            throw new Error(
+                "no member that answers has caught up. Try again when quorum status shows all members as ready",
+            );
+        const standing = async () => (await cluster.standings()).get(memberAt(donor));
+        pod.log(`copy the data of ${memberAt(donor)}`);
+        try {
+            return { donor, position: await copyFrom(context, donor, data, least) };
+        } catch (error) {
+            if (left === 1 || !(await standing())) throw error;
+            await pod.clock.sleep(REPORTED_SECONDS);
+            if (!givesCopy(await standing())) throw error;
+            pod.log(`${memberAt(donor)} gives another copy: ${messageOf(error)}`);
+            files.remove(data);
+        }
+    }
 }
 
 /** The copy of a quiet PostgreSQL replica may end at its last restart point, before what it has replayed. The next copy does not. */

@@ -7,6 +7,7 @@ import type { Pod } from "../pod";
 import { readReached } from "../reached";
 import { type ClusterRecord, recordOf } from "../record";
 import type { Report } from "../report";
+import { type Standings, standingsIn } from "../stops";
 import type { Reference } from "./task";
 
 /** The parts of a cluster's specification that are used here. */
@@ -75,6 +76,14 @@ export class Cluster {
         const { disk } = JSON.parse(data?.[member] ?? "{}") as Partial<Report>;
         if (!disk) throw new Error(`${member} has not reported its disk`);
         return disk.size - disk.free;
+    }
+
+    /** What the members are doing, by their reports. Nothing if these cannot be read. */
+    public async standings(): Promise<Standings> {
+        const reports = await this.kubernetes
+            .get("configmaps", this.names.reports)
+            .catch(() => undefined);
+        return standingsIn(reports?.data ?? {}, this.kubernetes.date().getTime());
     }
 
     /** The certificate of the members' CA. */

@@ -2,7 +2,9 @@
 
 import { messageOf, Refused } from "../log";
 import { isFormed, without } from "../record";
+import { type AskStanding, refusalOfRestart } from "../stops";
 import { allowance, isAllowed, unlessRefused } from "./job";
+import { waitForStop } from "./stops";
 import type { UpgradeCheckJob, UpgradeCheckVerbs } from "./verbs";
 
 /** How long the check waits for members, in seconds. An election, a start and a rejoin take less. A copy may take hours, and is not waited for. */
@@ -34,12 +36,18 @@ export async function runUpgradeCheck(
  * be away already: the restart may be its repair.
  *
  * @param whyAway resolves to the reason why a member is away or behind, such as "does not replicate", or to `undefined` if it is neither.
- * @throws Refused if members stay away, unless quorum:allowChanges allows that.
+ * @param standing with it, long work on any member is awaited first.
+ * @throws Refused if members stay away or busy, unless quorum:allowChanges allows that.
  */
 export async function awaitMembers(
     job: UpgradeCheckJob,
     whyAway: (member: string) => Promise<string | undefined>,
+    standing?: AskStanding,
 ): Promise<void> {
+    const patience = Math.max(0, PATIENCE_SECONDS - job.age);
+    const work = standing && (await waitForStop(job, standing, {}, job.plan.mayBeAway));
+    if (work)
+        throw new Refused(refusalOfRestart("no member was restarted", work, job.record.members));
     const others = without(job.record.members, job.record.first);
     const ask = (member: string) =>
         whyAway(member).catch((error: unknown) => {
@@ -50,7 +58,7 @@ export async function awaitMembers(
     const described = () => [...away].map(([member, why]) => `${member} (${why})`).join(", ");
     await job.step("check that all members but the first take part and have caught up");
     const mayGoOn = await job.waitUpTo(
-        Math.max(0, PATIENCE_SECONDS - job.age),
+        patience,
         () => `members are away: ${described()}`,
         async () => {
             const reasons = await Promise.all(others.map(ask));

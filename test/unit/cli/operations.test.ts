@@ -7,6 +7,7 @@ import { restart } from "../../../cli/commands/restart.js";
 import { Kubernetes } from "../../../cli/kubernetes.js";
 import { plain } from "../../../cli/terminal.js";
 import type { Clock } from "../../../components/pod/wait.js";
+import { TestClock } from "../pod/clock.js";
 import { ApiServer } from "./api-server.js";
 import { A, B, C, metadata } from "./scene.js";
 
@@ -189,6 +190,24 @@ describe("restart", () => {
             `${B} is not restarted: ${C} is not ready.`,
         );
         expect(await restarted(api, C)).toEqual([C]);
+    });
+
+    test("waits for long work on any member, and names it", async () => {
+        const api = await ApiServer.start();
+        const work = [
+            { kind: "schema change", what: "repeats a schema change of app.big", seconds: 2 },
+        ] as const;
+        api.scene.of(C).report = { standing: { role: "replica", work } };
+        const [clock, lines] = [new TestClock(), [] as string[]];
+        const terminal = { ...QUIET, print: (line: string) => void lines.push(line) };
+        const why = `${C} repeats a schema change of app.big (for 2 s)`;
+        await expect(
+            restart(await Kubernetes.open(api), ORDERS, { member: A, timeout: 4 }, terminal, clock),
+        ).rejects.toThrow(`${A} is not restarted: ${why}. Try again when that has ended`);
+        expect([lines, api.changes]).toEqual([[`Waiting, because ${why}.`], []]);
+        // The restart of a member that is down is a repair.
+        api.scene.of(B).observes({ unready: "it hangs" });
+        expect(await restarted(api, B)).toEqual([B]);
     });
 
     const PAUSED = {
