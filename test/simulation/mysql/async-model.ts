@@ -1,5 +1,6 @@
 // A model of servers with asynchronous replication, for the agent's real decisions. world.ts lists its assumptions. The membership job
 // follows jobs/async.ts: it moves leadership, and replaces a primary that has lost its disk. A primary that is told to stop hands over by itself.
+import { awaitsCopy } from "../../../components/engines/mysql/pod/agent/decide/seeding.js";
 import { decideAsync } from "../../../components/engines/mysql/pod/agent/decide/async.js";
 import type { Server } from "../../../components/engines/mysql/pod/state.js";
 import type { Step } from "../../../components/engines/mysql/pod/agent/decide/steps.js";
@@ -126,7 +127,7 @@ function jobMoves(world: AsyncWorld): Move<AsyncWorld>[] {
             name !== old.name &&
             runs &&
             log !== "" &&
-            marker.is !== "copying" &&
+            !awaitsCopy(marker) &&
             record.members.includes(name),
     );
     if (job === "none" && old.log === "") {

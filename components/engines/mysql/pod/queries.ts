@@ -37,13 +37,21 @@ export async function placeOf(sql: Sql): Promise<Place> {
  */
 const LACKS_SOMETHING = "1008, 1032, 1049, 1051, 1054, 1091, 1146";
 
+/** The threads by which a server gives a copy. */
+export const DONATIONS = "performance_schema.threads WHERE PROCESSLIST_COMMAND = 'clone'";
+
 /** The channels by which a member follows its primary. */
 export const OWN_CHANNELS = "'', 'group_replication_applier'";
+
+/** The locks that a schema change holds on its table. */
+export const CHANGES_SCHEMA = "lock_type IN ('SHARED_UPGRADABLE', 'SHARED_NO_WRITE', 'EXCLUSIVE')";
 
 /**
  * The cluster's identity comes from the dictionary, so the query succeeds on a server without data. The lag is the time between the
  * transaction that is applied and the newest received one. The server that committed them wrote both times, so clocks may differ. The lag
- * is at least the time that this server has spent on that transaction: it may be the newest one, and wait for a lock.
+ * is at least the time that this server has spent on that transaction: it may be the newest one, and wait for a lock. A schema change
+ * counts from its beginning on the primary, which the processlist has. So a replica is unready as soon as it begins to repeat a long one, and
+ * the disruption budget refuses the eviction of the primary.
  */
 const SERVER = `SELECT @@version AS version, @@global.super_read_only AS isReadOnly,
     @@global.gtid_executed AS executed, @@global.gtid_purged AS purged,
@@ -55,13 +63,16 @@ const SERVER = `SELECT @@version AS version, @@global.super_read_only AS isReadO
     (SELECT MAX(GREATEST(
             IFNULL(TIMESTAMPDIFF(SECOND, applying_transaction_original_commit_timestamp, last_queued_transaction_original_commit_timestamp), 0),
             IF(worker.service_state = 'ON' AND channel_name IN (${OWN_CHANNELS}),
-                TIMESTAMPDIFF(SECOND, applying_transaction_start_apply_timestamp, NOW(6)), 0)))
+                TIMESTAMPDIFF(SECOND, applying_transaction_start_apply_timestamp, NOW(6)), 0),
+            IFNULL((SELECT MAX(PROCESSLIST_TIME) FROM performance_schema.threads JOIN performance_schema.metadata_locks ON owner_thread_id = thread_id
+                WHERE thread_id = worker.thread_id AND channel_name IN (${OWN_CHANNELS}) AND object_type = 'TABLE' AND ${CHANGES_SCHEMA}), 0)))
         FROM performance_schema.replication_applier_status_by_worker worker
         JOIN performance_schema.replication_connection_status USING (channel_name) WHERE applying_transaction <> '') AS secondsBehind,
     (SELECT MAX(CONCAT(applying_transaction, ' ', last_error_timestamp)) FROM performance_schema.replication_applier_status_by_worker
         WHERE applying_transaction <> '' AND last_error_number IN (${LACKS_SOMETHING})) AS failure,
     (SELECT MAX(state) FROM performance_schema.clone_status) AS copyState,
     (SELECT REPLACE(MAX(begin_time), ' ', 'T') FROM performance_schema.clone_status) AS copyBegan,
+    EXISTS (SELECT 1 FROM ${DONATIONS}) AS givesCopy,
     channel.*
 FROM (SELECT 1) one LEFT JOIN (
     SELECT host AS source, receiver.service_state AS receiver, applier.service_state AS applier, received_transaction_set AS ofSource,
@@ -84,6 +95,7 @@ interface ServerRow {
     readonly failure: string | null;
     readonly copyState: string | null;
     readonly copyBegan: string | null;
+    readonly givesCopy: number;
     readonly source: string | null;
     readonly receiver: Channel["receiver"];
     readonly applier: string | null;
@@ -121,6 +133,7 @@ export async function serverOf(sql: Sql): Promise<Server> {
             : undefined,
         secondsBehind: row.secondsBehind ?? 0,
         copy: { state: COPY_STATES[row.copyState ?? ""] ?? "none", began: row.copyBegan ?? "-" },
+        givesCopy: row.givesCopy === 1,
         failure: transaction === undefined ? undefined : { transaction, at: at.join(" ") },
     };
 }

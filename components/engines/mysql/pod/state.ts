@@ -54,6 +54,8 @@ export interface Server {
     readonly secondsBehind: number;
     /** The last copy that this server received (CLONE). `began` is `-` if there was none. */
     readonly copy: { readonly state: "none" | "running" | "complete"; readonly began: string };
+    /** Whether it gives a copy now: to a member, or for a base backup. */
+    readonly givesCopy?: boolean;
     readonly failure: Failure | undefined;
 }
 

@@ -14,7 +14,8 @@ import { CHANNEL, done, EMPTY, GIB, having, ID, RECORD, SEEN, SERVER, told } fro
 const REPLICA: Server = { ...SERVER, channel: CHANNEL, logBytes: 100 };
 const PRIMARY: Server = { ...SERVER, isReadOnly: false, logBytes: 100 };
 const LEADS = { primary: "a", address: "address of a" };
-const DISCARD = "mark the disk {'is':'copying','previous':'-'}";
+const DISCARD = "mark the disk {'is':'discarded','previous':'-'}";
+const SEEDING = "mark the disk {'is':'seeding','previous':'-','donor':'c'}";
 const SEEDED = `mark the disk {'is':'seeded','for':'${ID}'}`;
 
 interface Scene extends Partial<Omit<Seen, "record">> {
@@ -227,13 +228,13 @@ describe("a newcomer", () => {
 
     test("is copied from a replica if the primary's logs are incomplete", () => {
         expect(done(decide({ record, own: EMPTY, b: { ...PRIMARY, purged } }))).toEqual([
-            DISCARD,
+            SEEDING,
             "copy c",
         ]);
     });
 
     test("that was the primary before a failover is copied, unless the new primary is empty", () => {
-        expect(done(decide({ record, own: SERVER }))).toEqual([DISCARD, "copy c"]);
+        expect(done(decide({ record, own: SERVER }))).toEqual([SEEDING, "copy c"]);
         expect(done(decide({ record, own: SERVER, b: EMPTY }))).toEqual([]);
     });
 });

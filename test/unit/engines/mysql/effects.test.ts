@@ -101,7 +101,7 @@ test("the marker on the disk has the form that earlier releases write", async ()
     const disk = scene.folder("disk");
     expect(await markerOf(disk)).toEqual({ is: "none" });
     scene.mount("disk", { "seeded-for": "copying -" });
-    expect(await markerOf(disk)).toEqual({ is: "copying", previous: "-" });
+    expect(await markerOf(disk)).toEqual({ is: "discarded", previous: "-" });
     await setMarker(disk, { is: "seeded", for: ID });
     expect(readFileSync(`${disk}/seeded-for`, "utf8")).toBe(ID);
     await setMarker(disk, { is: "none" });

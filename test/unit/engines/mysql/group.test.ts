@@ -55,7 +55,9 @@ const JOIN = `join the group ${ID} ['a','b','c']`;
 const JOIN_AS_NEWCOMER = `join the group ${ID} ['b','c']`;
 const BRING_BACK = ["write the record {'bootstrap':'a'}", `start the group ${ID}`];
 const SEEDED = `mark the disk {'is':'seeded','for':'${ID}'}`;
-const DISCARD = "mark the disk {'is':'copying','previous':'-'}";
+const DISCARD = "mark the disk {'is':'discarded','previous':'-'}";
+
+const SEEDING = "mark the disk {'is':'seeding','previous':'-','donor':'c'}";
 
 test("a member of a whole group does nothing, and asks no other member", () => {
     expect(told(decideInGroup({ ...SEEN, place: SECONDARY }, {}))).toEqual([]);
@@ -303,15 +305,48 @@ describe("seeding", () => {
         [
             "is copied from a secondary if logs are purged",
             { ...young, purged },
-            [DISCARD, "copy c"],
+            [SEEDING, "copy c"],
         ],
-        ["is copied if there is much to repeat", { ...young, logBytes: GIB }, [DISCARD, "copy c"]],
+        ["is copied if there is much to repeat", { ...young, logBytes: GIB }, [SEEDING, "copy c"]],
     ])("an empty member %s", (_, c, steps) => {
         expect(done(decide({ own: EMPTY, c }))).toEqual(steps);
     });
 
+    describe("a newcomer beside other copies", () => {
+        const old = { ...ONLINE, logBytes: GIB };
+        const busy = { ...old, givesCopy: true };
+        /** b leads. */
+        const copies = (c: Server, d: Server, failedAt?: string) => {
+            const marker = { is: "seeding", previous: "-", donor: failedAt! } as const;
+            const survey = { own: EMPTY, others: new Map(Object.entries({ b: old, c, d })) };
+            const record = { members: ["b", "c", "d"] };
+            return told(decide({ record, survey, ...(failedAt && { marker }) })).at(-1);
+        };
+
+        test("takes the replica that gives none", () => {
+            expect(copies(busy, old)).toBe("copy d");
+        });
+
+        test("takes the next replica after a refused copy, and not the primary", () => {
+            expect(copies(busy, old, "c")).toBe("copy d");
+            expect(copies(old, busy, "d")).toBe("copy c");
+        });
+
+        test("waits while all replicas give one", () => {
+            expect(copies(busy, busy, "d")).toBe('"waits until c has given its present copy"');
+        });
+
+        test("takes the primary only after every replica has failed by itself", () => {
+            expect(["c", "d", "b"].map((at) => copies(old, old, at))).toEqual([
+                "copy d",
+                "copy b",
+                "copy c",
+            ]);
+        });
+    });
+
     test("a requested copy is made even in a young cluster, and comes from the primary", () => {
-        const marker = { is: "copying", previous: "-" } as const;
+        const marker = { is: "discarded", previous: "-" } as const;
         expect(done(decide({ own: EMPTY, b: young, c: young, marker }))).toEqual([
             DISCARD,
             "copy b",
@@ -319,7 +354,7 @@ describe("seeding", () => {
     });
 
     test("no data is replaced by that of an empty donor", () => {
-        const marker = { is: "copying", previous: "-" } as const;
+        const marker = { is: "discarded", previous: "-" } as const;
         expect(told(decide({ b: EMPTY, marker }))).toEqual(['"waits for data from b"']);
     });
 
@@ -329,23 +364,23 @@ describe("seeding", () => {
         [
             "does not count if it is the previous one",
             { state: "complete", began: "1" },
-            ["mark the disk {'is':'copying','previous':'1'}", "copy b"],
+            ["mark the disk {'is':'discarded','previous':'1'}", "copy b"],
         ],
         [
             "is repeated if it has failed",
             { state: "none", began: "2" },
-            ["mark the disk {'is':'copying','previous':'2'}", "copy b"],
+            ["mark the disk {'is':'discarded','previous':'2'}", "copy b"],
         ],
     ])("a copy %s", (_, copy, steps) => {
         expect(
-            done(decide({ own: { ...SERVER, copy }, marker: { is: "copying", previous: "1" } })),
+            done(decide({ own: { ...SERVER, copy }, marker: { is: "discarded", previous: "1" } })),
         ).toEqual(steps);
     });
 
     test("a retired member that comes back needs a copy that was made for this return", () => {
         const record = { ...NEWCOMER, returning: { a: "7" } };
         expect(done(decide({ record, marker: { is: "seeded", for: ID } }))).toEqual([
-            DISCARD,
+            SEEDING,
             "copy c",
         ]);
         expect(done(decide({ record, marker: { is: "seeded", for: `${ID}7` } }))).toEqual([
@@ -393,7 +428,7 @@ describe("seeding", () => {
             ["has more transactions", { ...closed, ...having(`${ID}:1-21`, `${MARK}:7`) }, later],
             ["lacks purged ones", closed, { ...later, purged: parseTransactions(`${ID}:1-10`) }],
         ])("is copied if it %s", (_, own, c) => {
-            expect(done(decide({ record: NEWCOMER, own, c }))).toEqual([DISCARD, "copy c"]);
+            expect(done(decide({ record: NEWCOMER, own, c }))).toEqual([SEEDING, "copy c"]);
         });
     });
 

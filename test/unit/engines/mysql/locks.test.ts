@@ -20,7 +20,7 @@ const killsIn = ({ imitation }: MysqlScene) =>
 
 describe("the primary of a group that stops", () => {
     test.each<[string, (scene: MysqlScene) => unknown, string]>([
-        ["is a little behind", ({ imitation }) => imitation.set(B, { secondsBehind: 4 }), B],
+        ["is a little behind", ({ imitation }) => imitation.set(B, { secondsBehind: 1 }), B],
         ["is far behind", ({ imitation }) => imitation.set(B, { secondsBehind: 5 }), C],
         ["is locked", ({ imitation }) => imitation.on(B, LOCKS, [HOLDS]), C],
         ["is locked like all others", ({ imitation }) => imitation.on("*", LOCKS, [HOLDS]), B],
@@ -29,6 +29,11 @@ describe("the primary of a group that stops", () => {
             ({ imitation }) =>
                 imitation.on(B, LOCKS, [HOLDS]).on(A, new RegExp(`set_as_primary.'${C}`), TOO_NEW),
             B,
+        ],
+        [
+            "has just begun to repeat a schema change",
+            ({ imitation }) => imitation.on(B, /AS verb/, [{ verb: "repeats", object: "app.big" }]),
+            C,
         ],
         ["has a full disk", ({ api }) => api.setRecord({ full: [B] }), C],
         ["does not answer", ({ imitation }) => imitation.set(B, AWAY), C],
@@ -66,7 +71,9 @@ describe("the membership job", () => {
     test.each(KINDS)("moves no leadership to a member that is far behind (%s)", async (kind) => {
         const scene = new MysqlScene(kind, { ...FORMED, primary: B });
         scene.imitation.set(A, { secondsBehind: 31 });
-        expect((await scene.update()).output).toContain(`REFUSED: ${A} has not caught up`);
+        expect((await scene.update()).output).toMatch(
+            new RegExp(`REFUSED: .*${A} (has not caught up|is 31 s behind)`),
+        );
     });
 
     test("sees a lock that a client takes while an asynchronous successor catches up", async () => {

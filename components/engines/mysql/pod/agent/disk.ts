@@ -19,24 +19,29 @@ export const removeAll = (path: string): Promise<void> =>
     rm(path, { recursive: true, force: true });
 
 const markerFile = (disk: string): string => `${disk}/seeded-for`;
-const COPYING = "copying ";
+/** The first word of the file, which for a seeded disk has only one. */
+const WORDS = { discarded: "copying", seeding: "seeding" };
 
 export async function markerOf(disk: string): Promise<Marker> {
     const content = (await unlessMissing(readFile(markerFile(disk), "utf8")))?.trim();
     if (content === undefined) return { is: "none" };
-    return content.startsWith(COPYING)
-        ? { is: "copying", previous: content.slice(COPYING.length) }
-        : { is: "seeded", for: content };
+    const [word, previous = "", donor = ""] = content.split(" ");
+    if (word === WORDS.discarded) return { is: "discarded", previous };
+    if (word === WORDS.seeding) return { is: "seeding", previous, donor };
+    return { is: "seeded", for: content };
+}
+
+function textOf(marker: Exclude<Marker, { is: "none" }>): string {
+    if (marker.is === "seeded") return marker.for;
+    const donor = marker.is === "seeding" ? [marker.donor] : [];
+    return [WORDS[marker.is], marker.previous, ...donor].join(" ");
 }
 
 export async function setMarker(disk: string, marker: Marker): Promise<void> {
     const file = markerFile(disk);
     if (marker.is === "none") return rm(file, { force: true });
     // An empty file would count as a seed.
-    await writeFile(
-        `${file}.new`,
-        marker.is === "copying" ? COPYING + marker.previous : marker.for,
-    );
+    await writeFile(`${file}.new`, textOf(marker));
     await rename(`${file}.new`, file);
 }
 
@@ -86,7 +91,7 @@ export async function carryOutRequests({
         );
     } else if (copy) {
         // In a young cluster the member would otherwise replicate everything (decide/seeding.ts), and the logs may lack what is missing.
-        await setMarker(disk, { is: "copying", previous: "-" });
+        await setMarker(disk, { is: "discarded", previous: "-" });
         const mayStay = !(await exists(old)) && (await spaceOf(disk)).free >= ROOM_FOR_BOTH;
         if (mayStay) await unlessMissing(rename(data, old));
         await removeAll(data);

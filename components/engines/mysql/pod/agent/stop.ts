@@ -5,17 +5,22 @@ import type { Stop } from "../../../../pod/agent/verbs";
 import { messageOf } from "../../../../pod/log";
 import { memberAt } from "../../../../pod/pod";
 import { without } from "../../../../pod/record";
+import type { Standing } from "../../../../pod/stops";
+import { waitFor } from "../../../../pod/wait";
 import { quoteString, type Sql } from "../sql";
 import { blockersOf } from "../locks";
-import { CAUGHT_UP_SECONDS, MAX_LAG_SECONDS, ROUTING_SECONDS } from "../plans";
+import { MAX_LAG_SECONDS, ROUTING_SECONDS } from "../plans";
 import { placeOf, serverOf } from "../queries";
 import { STATEMENT_SECONDS } from "../servers";
+import { endSchemaChanges, standingOf } from "../standing";
 import { isOnline, whyAway } from "../state";
 import { closeForGood } from "./closing";
 import type { OwnServer } from "./own-server";
 import { handOver } from "./perform";
 
 const HAND_OVER_SECONDS = 30;
+/** The time for the rollback of a schema change, in seconds. */
+const ROLLBACK_SECONDS = 20;
 /** The time limit of a candidate's answer, in seconds. Writes go on meanwhile. */
 const ANSWER_SECONDS = 5;
 
@@ -29,6 +34,18 @@ export async function takingPart(own: OwnServer, peers: readonly string[]): Prom
         .filter(([, server]) => whyAway(server, false) === undefined)
         .map(([name]) => name);
 }
+
+/** The member's own server is asked on the connection that the agent holds. */
+export async function standing(own: OwnServer, name: string): Promise<Standing> {
+    const ask = (sql: Sql) => standingOf(sql, own.member.plan.own.isGroup);
+    return name === own.member.name
+        ? ask(await own.held())
+        : own.servers.ask(name, ask, ANSWER_SECONDS);
+}
+
+/** Resolves to whether a schema change was ended. It may still be rolling back. */
+export const abandonWork = async (own: OwnServer, seconds: number): Promise<boolean> =>
+    endSchemaChanges(await own.held(), seconds, (line) => own.member.log(line));
 
 export async function stop(own: OwnServer, why: Stop): Promise<void> {
     const closed = why === "end" ? await closeIfRemoved(own.member) : undefined;
@@ -58,13 +75,15 @@ FROM performance_schema.replication_group_members JOIN performance_schema.replic
 WHERE member_state = 'ONLINE' AND member_id <> @@server_uuid
 ORDER BY member_host = ${quoteString(preferredHost)} DESC, count_transactions_remote_in_applier_queue`;
 
-/** About how long writes would wait for this server, in seconds. A lock counts as a long lag, because its session would be ended. */
+/**
+ * About how long writes would wait for this server, in seconds. A lock counts as a long lag, because its session would be ended. Nothing says
+ * when a schema change ends.
+ */
 async function delayOf(sql: Sql): Promise<number> {
-    const { secondsBehind } = await serverOf(sql);
-    const isLocked = (await blockersOf(sql)).length > 0;
-    return (
-        (secondsBehind < CAUGHT_UP_SECONDS ? 0 : secondsBehind) + (isLocked ? MAX_LAG_SECONDS : 0)
-    );
+    const { work, delay } = await standingOf(sql, true);
+    if (work.some(({ kind }) => kind === "schema change")) return Number.MAX_SAFE_INTEGER;
+    const lag = delay === undefined ? 0 : 1 + (await serverOf(sql)).secondsBehind;
+    return lag + ((await blockersOf(sql)).length > 0 ? MAX_LAG_SECONDS : 0);
 }
 
 /** The candidates, ordered by how soon they can accept writes. One that has a full disk or does not answer is the last choice. */
@@ -101,6 +120,9 @@ async function stepDown(own: OwnServer): Promise<void> {
     const ask = await own.held();
     const place = await placeOf(ask);
     if (!isOnline(place) || !place.isPrimary) return;
+    // The group would refuse new writes, and wait for the end of a schema change.
+    const patience = { seconds: ROLLBACK_SECONDS, every: 0.5, clock: member.pod.clock };
+    await waitFor(patience, async () => !(await abandonWork(own, 0).catch(() => false)));
     const next = await handOverToFirst(own, ask);
     if (!next) return;
     const leads = await servers.ledBy(next);

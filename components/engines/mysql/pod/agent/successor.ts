@@ -1,12 +1,14 @@
 // The statements of a handover with asynchronous replication (decide/handover.ts).
 
 import { messageOf } from "../../../../pod/log";
+import { standingsOf, whyNotStop } from "../../../../pod/stops";
 import { type Clock, waitFor } from "../../../../pod/wait";
 import type { Sql } from "../sql";
 import { blockersOf, describeBlocker } from "../locks";
 import { ROUND_SECONDS } from "../plans";
 import { importsOf, serverOf } from "../queries";
 import { disconnect, isClient } from "../sessions";
+import { standingOf } from "../standing";
 import { catchUp, endWrites, preparedOf } from "../statements";
 import type { Successor } from "./decide/steps";
 import { tendEvents } from "./events";
@@ -17,6 +19,8 @@ const CLOSING_SECONDS = 1;
 
 /** Rejects if the handover would fail or do harm. Writes go on meanwhile. */
 export async function checkSuccessor(sql: Sql, own: OwnServer, next: Successor): Promise<void> {
+    // A member that stops has waited for this check as long as it could.
+    if (!own.member.isStopping) await refuseLongWork(own);
     const channel = (await importsOf(sql)).find(({ state }) => state !== "OFF");
     if (channel)
         throw new Error(
@@ -29,6 +33,12 @@ export async function checkSuccessor(sql: Sql, own: OwnServer, next: Successor):
     // The second wait is only for what was written during the first one, and so is the wait of the closed server.
     await awaitSuccessor(sql, own, next);
     await awaitSuccessor(sql, own, next);
+}
+
+async function refuseLongWork({ member, servers }: OwnServer): Promise<void> {
+    const ask = (name: string) => servers.ask(name, (sql) => standingOf(sql, false));
+    const why = whyNotStop(await standingsOf(member.record.members, ask));
+    if (why !== undefined) throw new Error(why);
 }
 
 /** Any client may commit a prepared transaction on the closed server, and the successor would not have that commit. */

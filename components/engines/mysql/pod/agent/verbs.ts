@@ -18,7 +18,7 @@ import type { OwnServer } from "./own-server";
 import { inspect } from "./problems";
 import { Rounds } from "./rounds";
 import { prepare, start } from "./start";
-import { stop, takingPart } from "./stop";
+import { abandonWork, standing, stop, takingPart } from "./stop";
 import { watchdog } from "./watchdog";
 
 /** The seconds between two rounds of chores. An event that was disabled after the last one may run again when the primary is lost. */
@@ -53,7 +53,11 @@ export function agentVerbs(own: OwnServer): AgentVerbs {
         observe: () => observe(own, rounds.record, [...rounds.problems, ...found]),
         obstacles: (seen) => obstacles(own, seen),
         connections: async () => (await (await own.held())<Connections>(CONNECTIONS))[0]!,
-        turns: { takingPart: (peers) => takingPart(own, peers) },
+        turns: {
+            takingPart: (peers) => takingPart(own, peers),
+            standing: (name) => standing(own, name),
+            abandonWork: (seconds) => abandonWork(own, seconds),
+        },
         hasStamps: true,
         stop: (why) => stop(own, why),
         run() {

@@ -15,6 +15,7 @@ import { disconnect, isClient, openTransactionsOf, type Process } from "../sessi
 import { catchUp, endWrites } from "../statements";
 import { includes } from "../transactions";
 import {
+    awaitHandover,
     awaitNoLocks,
     awaitOpeningMark,
     awaitState,
@@ -28,6 +29,7 @@ import {
     RESTART_SECONDS,
     type Running,
 } from "./replication";
+import { refuseIfRunning } from "./running-server";
 
 /** How long a switchover waits for the primary to close, and then for the next one to apply its last transactions, in seconds. */
 const SWITCHOVER_SECONDS = 30;
@@ -141,11 +143,13 @@ async function lead(context: Context): Promise<void> {
     const { primary: old, switchover } = job.record;
     await job.step(`move leadership from ${old} to ${primary}`);
     await awaitState(context, primary);
+    let failure: unknown;
     const state = await job.waitUpTo(RESTART_SECONDS, `${old} does not answer`, () =>
-        servers.stateOf(old),
+        servers.stateOf(old).catch((error: unknown) => Promise.reject((failure = error) as Error)),
     );
     // A primary that stops hands over by itself, until the record announces a switchover.
     if ((await job.readRecord()).primary !== old) return lead(context);
+    if (!state) refuseIfRunning(job.pod, old, failure);
     if (!state?.cluster) return failOver(context, old);
     if (switchover === "" && !(await announce(context, old))) return lead(context);
     await switchOver(context, old);
@@ -162,6 +166,7 @@ async function announce(context: Context, old: string): Promise<boolean> {
         async () => (await hasMoved()) || hasCaughtUp(context, primary),
     );
     await awaitRoom(job, primary);
+    await awaitHandover(context);
     // A client may have taken a lock during these waits, and no agent would end it on the new primary.
     await awaitNoLocks(context);
     if (job.record.primary !== old) return false;

@@ -7,13 +7,12 @@ import { awaitRoom, deleteClaim } from "../../../../pod/jobs/procedure";
 import { messageOf, Refused } from "../../../../pod/log";
 import { union } from "../../../../pod/record";
 import { errorNumber } from "../sql";
-import { MAX_LAG_SECONDS } from "../plans";
 import { placeOf, serverOf, textsOf } from "../queries";
-import { isDenied } from "../servers";
 import { openTransactionsOf } from "../sessions";
 import { isOnline, leadsGroup } from "../state";
 import { makePrimary, startGroup } from "../statements";
 import {
+    awaitHandover,
     awaitNoLocks,
     awaitState,
     type Context,
@@ -23,6 +22,7 @@ import {
     type Replication,
     type Running,
 } from "./replication";
+import { refuseIfRunning } from "./running-server";
 
 /** How long the job waits for a member that is online, or for an answer of every member, in seconds. */
 const LOST_SECONDS = 60;
@@ -130,14 +130,8 @@ async function giveUp(
     answering: readonly string[],
 ): Promise<void> {
     const silent = [...errors.keys()];
-    const denying = silent.find((member) => isDenied(errors.get(member)));
-    if (denying !== undefined) {
-        throw new Refused(
-            `${denying} runs, and does not take the passwords in Secret ${job.pod.names.credentials}: somebody has replaced the Secret. ` +
-                "Its data is not lost. Restore the Secret from a backup, or from a pod that started before: show-passwords (docs/day-2.md).",
-        );
-    }
-    if (answering.length === 0) throw new Refused("no member answers");
+    for (const [member, error] of errors) refuseIfRunning(job.pod, member, error);
+    if (answering.length === 0) throw new Refused(`no member answers: ${silent.join(", ")}`);
     if (!isAllowed(givenUpBy(job), ...silent)) {
         throw new Refused(
             `no member is online, and ${silent.join()} does not answer: the others wait for it, because it may have transactions that they lack. ` +
@@ -171,13 +165,12 @@ async function lead(context: Context): Promise<void> {
     await job.await(`${primary} is not online in the group`, () => isInGroup(context, primary));
     await awaitRoom(job, primary);
     await awaitNoLocks(context);
-    await job.await(
-        `${primary} has not caught up`,
-        async () => (await servers.stateOf(primary)).secondsBehind <= MAX_LAG_SECONDS,
-    );
+    await awaitHandover(context);
     // The group may have elected another primary during these waits.
     await refuseIfImporting(context, job.record.primary);
     await awaitNoOpenTransactions(context);
+    // Again, because a schema change may have begun meanwhile.
+    await awaitHandover(context);
     const [id] = await servers.ask(primary, (sql) => textsOf(sql, "SELECT @@server_uuid AS text"));
     // A newer update may have planned another leader in the meantime.
     await job.readRecord();

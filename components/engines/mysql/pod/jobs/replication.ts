@@ -1,6 +1,7 @@
 // What the membership job needs from each kind of replication (group.ts, async.ts), and the steps that both kinds share.
 
 import { givenUpBy } from "../../../../pod/jobs/job";
+import { awaitStop } from "../../../../pod/jobs/stops";
 import type { MembershipJob, MembershipVerbs } from "../../../../pod/jobs/verbs";
 import { Refused } from "../../../../pod/log";
 import { blockersOf, describeBlocker } from "../locks";
@@ -8,6 +9,7 @@ import { markOpened } from "../marks";
 import type { MysqlJobPlan } from "../plans";
 import { importsOf, textsOf } from "../queries";
 import type { Servers } from "../servers";
+import { standingOf } from "../standing";
 import type { Server } from "../state";
 
 export interface Context {
@@ -79,6 +81,15 @@ export async function leadsAlready(
     job.log(`${primary} leads`);
     return true;
 }
+
+/** Waits until no long work is under way, and the preferred member can accept writes within seconds. */
+export const awaitHandover = ({ job, servers }: Context): Promise<void> =>
+    awaitStop(
+        job,
+        (member) => servers.ask(member, (sql) => standingOf(sql, job.plan.own.isGroup)),
+        { successor: job.plan.primary },
+        `leadership stays with ${job.record.primary}`,
+    );
 
 /** How long the job waits for the end of locks on the next primary, in seconds. */
 const LOCKED_SECONDS = 60;

@@ -10,6 +10,7 @@ import { errorNumber, quoteString } from "../sql";
 import type { MysqlJobPlan } from "../plans";
 import type { Servers } from "../servers";
 import { persistedOf } from "../settings";
+import { standingOf } from "../standing";
 import { whyAway } from "../state";
 import { removedInNextSeries } from "./next-series";
 
@@ -25,8 +26,11 @@ export const upgradeCheckVerbs = (job: Check, servers: Servers): UpgradeCheckVer
         refuse([...problems, ...(isFormed(job.record) ? await inCluster(job, servers) : [])]);
     },
     async checkCluster() {
-        await awaitMembers(job, async (member) =>
-            whyAway(await servers.stateOf(member), job.plan.own.isGroup),
+        const { isGroup } = job.plan.own;
+        await awaitMembers(
+            job,
+            async (member) => whyAway(await servers.stateOf(member), isGroup),
+            (member) => servers.ask(member, (sql) => standingOf(sql, isGroup)),
         );
         refuse(await inCluster(job, servers));
     },

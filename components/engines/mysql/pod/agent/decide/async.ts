@@ -7,7 +7,7 @@ import type { Server } from "../../state";
 import { includes, isClosed, lacking } from "../../transactions";
 import { endOfHandover, handOver, stopsNow } from "./handover";
 import { enter, errantWarning, foreignData, report, WAITS_FOR_FORMING } from "./member";
-import { discard, hasGoodData, repair, replace, seed, withData } from "./seeding";
+import { awaitsCopy, discard, hasGoodData, repair, replace, seed, withData } from "./seeding";
 import type { Memory, Seen, Survey } from "./seen";
 import {
     after,
@@ -110,7 +110,7 @@ function follow(seen: Seen, survey: Survey, remembered: Memory): Decision {
     const discarding = broken.length > 0 ? broken : ifPastLogs(seen, survey);
     if (discarding.length > 0) return { steps: discarding, memory };
     // A server that has no data and replicates gets all data that way.
-    const isFilling = own.cluster === "" && replicates(own) && seen.marker.is !== "copying";
+    const isFilling = own.cluster === "" && replicates(own) && !awaitsCopy(seen.marker);
     const isDonor = ({ channel }: Server) => channel?.receiver === "ON";
     const seeding = isFilling ? undefined : seed(seen, survey, { isDonor, logsOf: record.primary });
     const steps = [...(seeding?.steps ?? [])];

@@ -3,7 +3,7 @@
 import { isFull, MIB } from "../../../../../pod/agent/disk";
 import type { Server } from "../../state";
 import { includes, isClosed } from "../../transactions";
-import type { Memory, Seen, Survey } from "./seen";
+import type { Marker, Memory, Seen, Survey } from "./seen";
 import { mark, say, type Step } from "./steps";
 
 /**
@@ -33,9 +33,12 @@ const seedOf = ({ record, self }: Seen): string =>
 const isSeeded = (seen: Seen): boolean =>
     seen.marker.is === "seeded" && seen.marker.for === seedOf(seen);
 
+/** Whether only a copy gives the member data again. */
+export const awaitsCopy = (marker: Marker) => marker.is === "discarded" || marker.is === "seeding";
+
 /** Whether the member's data may replicate as it is. */
 export const hasGoodData = (seen: Seen, own: Server): boolean =>
-    seen.marker.is !== "copying" &&
+    !awaitsCopy(seen.marker) &&
     own.cluster !== "" &&
     (seen.record.members.includes(seen.self) || isSeeded(seen));
 
@@ -57,16 +60,10 @@ export function seed(seen: Seen, survey: Survey, sources: Sources): Seeding {
     if (hasGoodData(seen, own)) return { steps: [], isDone: true };
     // The server continues a copy that an earlier agent has started.
     if (own.copy.state === "running") return pending(say("is being copied to"));
-    const isCopying = marker.is === "copying";
-    if (isCopying && own.copy.state === "complete" && own.copy.began !== marker.previous) {
+    if (awaitsCopy(marker) && own.copy.state === "complete" && own.copy.began !== marker.previous) {
         return done(say(`${self} holds a complete copy`));
     }
-    const isSpare = (name: string) => {
-        const other = withData(seen, survey, name);
-        return name !== record.primary && other !== undefined && sources.isDonor(other);
-    };
-    // Wrong data is always replaced from the primary, because other members may have the same fault.
-    const donor = (isCopying ? undefined : record.members.find(isSpare)) ?? record.primary;
+    const donor = donorOf(seen, survey, sources);
     const logs = withData(seen, survey, sources.logsOf ?? donor);
     if (!logs || !withData(seen, survey, donor))
         return pending(say(`waits for data from ${record.primary}`));
@@ -74,7 +71,31 @@ export function seed(seen: Seen, survey: Survey, sources: Sources): Seeding {
     if (wasClosedWith(seen, own, logs)) {
         return done(say(`${self} was closed with the others: it fetches only newer transactions`));
     }
-    return pending(say(`${self} is seeded from ${donor}`), discard(own), { do: "copy", donor });
+    // A server gives one copy at a time (error 3634).
+    if (survey.others.get(donor)?.givesCopy)
+        return pending(say(`waits until ${donor} has given its present copy`));
+    const begun =
+        marker.is === "discarded"
+            ? discard(own)
+            : mark({ is: "seeding", previous: own.copy.began, donor });
+    return pending(say(`${self} is seeded from ${donor}`), begun, { do: "copy", donor });
+}
+
+/**
+ * Wrong data is always replaced from the primary, because other members may have the same fault. Otherwise a replica is taken that gives no
+ * other copy, and after a failure the next one. The primary comes last, and not while a replica is only busy.
+ */
+function donorOf(seen: Seen, survey: Survey, { isDonor }: Sources): string {
+    const { record, marker } = seen;
+    if (marker.is === "discarded") return record.primary;
+    const spares = record.members.filter((name) => {
+        const other = withData(seen, survey, name);
+        return name !== record.primary && other !== undefined && isDonor(other);
+    });
+    const isBusy = (name: string) => survey.others.get(name)?.givesCopy === true;
+    const donors = spares.some(isBusy) ? spares : [...spares, record.primary];
+    const next = marker.is === "seeding" ? donors.indexOf(marker.donor) + 1 : 0;
+    return [...donors.slice(next), ...donors].find((name) => !isBusy(name)) ?? donors[0]!;
 }
 
 /** Whether the server is new, and the cluster is young. */
@@ -99,7 +120,7 @@ const wasClosedWith = ({ self, record, marker }: Seen, own: Server, source: Serv
     includes(own.executed, source.purged);
 
 /** Marks the server's data as one that a copy must replace. */
-export const discard = (own: Server): Step => mark({ is: "copying", previous: own.copy.began });
+export const discard = (own: Server): Step => mark({ is: "discarded", previous: own.copy.began });
 
 /**
  * Replaces the data of a server that has failed twice at one transaction. That transaction succeeded on the primary, so one of the two
@@ -126,7 +147,7 @@ export function replace({ self, record, marker }: Seen, survey: Survey, why: str
         return other && other.copy.state !== "running" && (name > self || !other.failure);
     };
     const mayBeReplaced =
-        marker.is !== "copying" &&
+        !awaitsCopy(marker) &&
         primary !== undefined &&
         includes(primary.executed, own.held) &&
         record.members.every((name) => name === self || name === record.primary || isSound(name));

@@ -14,8 +14,10 @@ export interface Survey {
 /** A note on the member's disk about its data. It exists until the member is in the record. */
 export type Marker =
     | { readonly is: "none" }
-    /** The data must be replaced. `previous` is the start of the copy before that, which does not count. */
-    | { readonly is: "copying"; readonly previous: string }
+    /** The data is wrong, and must be replaced. `previous` is the start of the copy before that, which does not count. */
+    | { readonly is: "discarded"; readonly previous: string }
+    /** The member's first copy was begun, from this donor. */
+    | { readonly is: "seeding"; readonly previous: string; readonly donor: string }
     | { readonly is: "seeded"; readonly for: string };
 
 /** What an agent sees with both kinds of replication. It reads the record first, and asks servers after that. */
