@@ -119,8 +119,11 @@ const MAINTENANCE_MAX = 2 * GIB;
 const SHM_SHARE = 0.25;
 /** Connections to one server: PostgreSQL's default. Idle ones cost memory, too, so a pooler is the better way to serve more clients. */
 const MAX_CONNECTIONS = 100;
-/** Connections reserved for jobs: one for the membership job, one for the job of Kine's database, one spare. */
-const RESERVED_CONNECTIONS = 3;
+/**
+ * Connections reserved for Quorum's accounts, beside the superuser's three. Patroni, the agent and the exporter keep four, which count here
+ * if applications were faster. The others are for the archive, jobs and other members.
+ */
+export const RESERVED_CONNECTIONS = 7;
 /** Replication connections to one server: enough for 50 members (spec.ts) and their base backups. Each costs a few kilobytes. */
 const MAX_WAL_SENDERS = 64;
 
@@ -253,7 +256,7 @@ const memberParameters = (spec: Pick<PodSpec, "resources">) => ({
     // has some.
     huge_pages: "off",
     password_encryption: "scram-sha-256",
-    // For the membership job (pod/accounts.ts): it must get an answer when all other connections are in use.
+    // Quorum's accounts (pod/accounts.ts) must get an answer when all other connections are in use.
     reserved_connections: `${RESERVED_CONNECTIONS}`,
     wal_sender_timeout: PEER_TIMEOUT,
     wal_receiver_timeout: PEER_TIMEOUT,
@@ -633,7 +636,7 @@ export const postgresql: Engine = {
         logicalDecoding: true,
         credentials: {
             job: () => ({ own: {} }),
-            effect: "connections go on, and new ones need the new password within minutes",
+            effect: "connections go on, and the old passwords end within two minutes, without a time in which both work",
         },
     },
     validate,

@@ -67,7 +67,7 @@ const ALLOWED: Readonly<Record<string, string>> = {
     "postgresql/pod/upgrade/afterwards.ts": "vacuumdb",
     "postgresql/pod/agent/upgrade/primary.ts": "pg_dumpall psql",
     // Clients for people.
-    "postgresql/pod/scripts/client.sh": "psql psql",
+    "postgresql/pod/scripts/client.sh": "psql psql psql",
     "mysql/pod/scripts/client.sh": "mysql mysql",
     "mongodb/pod/scripts/client.sh": "mongosh",
     "yugabytedb/pod/scripts/client.sh": "ysqlsh",

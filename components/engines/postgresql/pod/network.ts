@@ -9,6 +9,7 @@ import { within } from "../../../pod/wait";
 import { ADMIN } from "./accounts";
 import { REST_PORT } from "./plans";
 import { type Login, openSession, type Session } from "./session";
+import { whileCrowded } from "./sql";
 
 /** The time limit of opening a connection to Patroni, and of a lookup, in seconds. */
 const CONNECT_SECONDS = 3;
@@ -30,7 +31,7 @@ export interface Network {
 
 export const networkOf = (pod: Pod): Network => ({
     rest: (sent) => askPatroni(pod, sent),
-    open: openSession,
+    open: (login) => whileCrowded(() => openSession(login), login.seconds),
     addressesOf: async (host) =>
         (await within(CONNECT_SECONDS, lookup(host, { all: true }))).map(({ address }) => address),
 });

@@ -2,7 +2,8 @@
 // settings and checks: session.ts for agents and jobs, backup/migration/session.ts for migrations.
 
 import pg from "pg";
-import type { Runner, RunOptions } from "../../../pod/runner";
+import { CommandError, type Runner, type RunOptions } from "../../../pod/runner";
+import { sleep, SYSTEM_CLOCK } from "../../../pod/wait";
 import { SESSION_OPTIONS } from "./session-options";
 
 /** The name of a role, a database or another object. */
@@ -36,6 +37,31 @@ export const copyRows = (client: pg.Client, statement: string, use: (row: Buffer
             .on("error", reject);
     });
 
+/** How long a login is tried that finds no free connection, at most, and the pause between two attempts. In seconds. */
+const CROWDED = { seconds: 30, pause: 0.01 };
+
+/**
+ * Repeats a login while no connection is free. A client takes a reserved one too, from the beginning of its login until it is refused. So a
+ * pool that is too large and tries again at once uses up the reserve for most of the time.
+ */
+export async function whileCrowded<T>(logIn: () => Promise<T>, seconds = Infinity): Promise<T> {
+    const isCrowded = (error: unknown) =>
+        error instanceof CommandError
+            ? /^psql: error: connection to server .*(too many clients|slots are reserved)/m.test(
+                  error.errors,
+              )
+            : (error as { code?: string }).code === "53300";
+    const end = SYSTEM_CLOCK.now() + Math.min(seconds, CROWDED.seconds);
+    for (;;) {
+        try {
+            return await logIn();
+        } catch (error) {
+            if (SYSTEM_CLOCK.now() >= end || !isCrowded(error)) throw error;
+        }
+        await sleep(CROWDED.pause);
+    }
+}
+
 const PSQL_OPTIONS = ["--no-psqlrc", "--quiet", "--tuples-only", "--no-align", "--no-password"];
 
 /**
@@ -45,7 +71,7 @@ const PSQL_OPTIONS = ["--no-psqlrc", "--quiet", "--tuples-only", "--no-align", "
 export async function psql(runner: Runner, connection: string, input: string, limit?: RunOptions) {
     const strict = ["--set=ON_ERROR_STOP=1", "--set=VERBOSITY=terse"];
     const session = `options=${quoteParameter(SESSION_OPTIONS)} ${connection}`;
-    return (
-        await runner.run(["psql", ...PSQL_OPTIONS, ...strict, session], { input, ...limit })
-    ).trim();
+    const command = ["psql", ...PSQL_OPTIONS, ...strict, session];
+    const run = () => runner.run(command, { input, ...limit });
+    return (await whileCrowded(run, limit?.seconds)).trim();
 }

@@ -7,7 +7,7 @@ import { stop } from "../../../../components/pod/agent/main.js";
 import type { RecordValues } from "../../pod/api.js";
 import { A, B, C } from "../../pod/scene.js";
 import { Agents, birthOf, type Data } from "./agents.js";
-import { FORMED, passwordOf } from "./imitation.js";
+import { FORMED, passwordOf, toolsThat } from "./imitation.js";
 
 const disk = vi.hoisted(() => ({ free: 9e9, size: 1e10 }));
 vi.mock("../../../../components/pod/agent/disk.js", async (original) => ({
@@ -29,7 +29,7 @@ function beside(name: string, record: RecordValues = {}, data: Data = { timeline
         if (text.includes("AS timeline"))
             return [{ timeline: is === "primary" ? "00000002" : null }];
         if (text.includes("AS streams")) return [{ streams: is === "streaming", ...answers }];
-        if (text.includes("FROM pg_roles"))
+        if (text.includes("FROM pg_roles WHERE rolname = ANY"))
             return (values[0] as string[]).map((name) => ({ name }));
         if (text.includes("AS archive"))
             return [{ ...HEALTHY, isReplica: is !== "primary", ...answers.state }];
@@ -232,6 +232,59 @@ test("the leader resumes a pooler that was left paused, but not during a handove
     expect(cluster.events).not.toContain("6433 RESUME app");
     await cluster.pass(10);
     expect(cluster.events).toContain("6433 RESUME app");
+});
+
+describe("a server that accepts no connection", () => {
+    const WAITS = "S postgres: orders: startup recovering 00000001000000000000007D";
+
+    /** Resolves to the number of copies within so many seconds. */
+    async function copies(
+        state: string,
+        processes: (now: number) => string,
+        seconds: number,
+        leads = true,
+    ) {
+        const { cluster, run } = beside(B);
+        const { pod, clock } = cluster.scene;
+        const answer = cluster.sql;
+        cluster.servers[B] = { is: "waiting", says: { state } };
+        if (!leads) delete cluster.servers[A];
+        cluster.sql = (statement) => {
+            if (statement.to === "socket") throw new Error("the database system is starting up");
+            return answer(statement);
+        };
+        vi.spyOn(pod, "tools").mockResolvedValue(toolsThat(() => processes(clock.now())) as never);
+        await run(seconds);
+        return cluster.events.filter((event) => event.includes("/reinitialize")).length;
+    }
+
+    test("is copied again when it has waited for WAL for a minute", async () => {
+        expect(await copies("starting", () => WAITS, 59)).toBe(0);
+        expect(await copies("starting", () => WAITS, 90)).toBe(1);
+    });
+
+    test("is copied again, but only once, when it has failed to start for five minutes", async () => {
+        expect(await copies("start failed", () => "S patroni", 290)).toBe(0);
+        expect(await copies("start failed", () => "S patroni", 1000)).toBe(1);
+    });
+
+    test.each<[string, string, (now: number) => string]>([
+        ["it replays", "starting", (now) => `${WAITS}${now}`],
+        ["it waits for its disk", "starting", () => WAITS.replace("S", "D")],
+        [
+            "it streams",
+            "starting",
+            () => `${WAITS}\nS postgres: orders: walreceiver streaming 0/7D0`,
+        ],
+        ["it is rewound", "crashed", () => "S /usr/lib/postgresql/18/bin/pg_rewind -D pgdata"],
+        ["it was stopped", "stopped", () => "S patroni"],
+    ])("keeps its data while %s", async (_, state, processes) => {
+        expect(await copies(state, processes, 400)).toBe(0);
+    });
+
+    test("keeps its data while no member leads", async () => {
+        expect(await copies("starting", () => WAITS, 400, false)).toBe(0);
+    });
 });
 
 describe("a replica", () => {
@@ -460,7 +513,7 @@ describe("the report", () => {
         };
         cluster.servers[B]!.says = { state: "start failed" };
         expect((await verbs.observe()).problems![0]!.remedy).toContain(
-            `reinit orders ${B}-0 --force`,
+            `Its log says why: quorum logs ${B}`,
         );
         cluster.servers = {};
         await expect(verbs.observe()).rejects.toThrow("connection refused");

@@ -3,17 +3,11 @@
 import { podOf } from "../../../../plan/names";
 import type { ClusterRecord } from "../../../../pod/record";
 import { needsReplica, passesFailsafe } from "../dcs";
-import { verifiedLogin } from "../members";
-import { withSession } from "../network";
 import { isStreaming } from "../view";
 import type { Context } from "./context";
+import { copyAgain, STUCK_SECONDS, takesReplicas } from "./copy-again";
 import { leftBehind, missingVoters } from "./votes";
 
-/**
- * How long a replica may be without a stream although the leader accepts its connection, in seconds. After that it never gets one: the
- * leader no longer has the WAL that it needs, or its own WAL cannot be read further. [Seen: "invalid record length", repeated for ever.]
- */
-const STUCK_SECONDS = 60;
 /** The seconds between two looks at the stream. */
 const STREAM_SECONDS = 15;
 const QUERY_SECONDS = 5;
@@ -68,8 +62,12 @@ export class Follower {
         if (own?.state !== "running" || own.replication_state || !stream?.waitsForWal) return;
         this.stuckSince = since;
         const seconds = Math.round(clock.now() - since);
-        if (seconds < STUCK_SECONDS || !(await this.takesReplicas(leader))) return;
+        if (seconds < STUCK_SECONDS || !(await takesReplicas(this.context, leader))) return;
         await this.copyAgain(record, `has not followed ${leader} for ${seconds} s`);
+    }
+
+    private async copyAgain(record: ClusterRecord, why: string): Promise<void> {
+        if (await copyAgain(this.context, record, why, this.isReplica)) this.stuckSince = undefined;
     }
 
     /** This replica streams the leader's history. So the leader's births also hold for timelines that are no longer in its own WAL. */
@@ -124,36 +122,5 @@ export class Follower {
                 ),
         );
         return (await Promise.all(answers)).every(Boolean);
-    }
-
-    /** Whether the leader accepts a connection for replication. Without that, a new copy would not help. */
-    private takesReplicas(leader: string): Promise<boolean> {
-        const { pod } = this.context.member;
-        const account = { user: "replication", password: pod.password("replication-password") };
-        const login = verifiedLogin(pod, {
-            host: pod.hostOf(leader),
-            database: "postgres",
-            ...account,
-        });
-        return withSession(
-            this.context.network,
-            { ...login, replication: "true", seconds: QUERY_SECONDS },
-            async (session) => (await session.rows("IDENTIFY_SYSTEM")).length > 0,
-        ).catch(() => false);
-    }
-
-    /**
-     * Patroni removes the old data before it copies the leader's. So only one member does this at a time, and the others keep their data.
-     */
-    private async copyAgain(record: ClusterRecord, why: string): Promise<void> {
-        const { member, members } = this.context;
-        const isAnotherCopied =
-            !["", member.name].includes(record.copying) && (await members.answers(record.copying));
-        if (isAnotherCopied || !this.isReplica()) return;
-        await member.writeRecord(record, { copying: member.name });
-        member.log(`${member.name} ${why}: it is copied again from the leader`);
-        this.stuckSince = undefined;
-        const body = { force: true, from_leader: true };
-        await members.send(member.name, { method: "POST", path: "/reinitialize", body });
     }
 }

@@ -1,4 +1,4 @@
-// The regular work of the member that leads: passwords, the pooler, a full disk, and lost slots.
+// The regular work of the member that leads: passwords, reserved connections, the pooler, a full disk, and lost slots.
 
 import { existsSync, readFileSync } from "node:fs";
 import { podOf } from "../../../../plan/names";
@@ -16,6 +16,10 @@ const STATEMENT_SECONDS = 30;
 const DROP_LOST_SLOTS = `SELECT pg_drop_replication_slot(slot_name) FROM pg_replication_slots
     WHERE wal_status = 'lost' AND NOT active AND slot_name = ANY($1)`;
 
+/** The archive moves its slot as `replication`, and a former primary needs `rewind`. Both are ordinary connections. */
+const WITHOUT_RESERVE = `SELECT rolname AS name FROM pg_roles
+    WHERE rolname IN ('replication', 'rewind') AND NOT pg_has_role(oid, 'pg_use_reserved_connections', 'USAGE')`;
+
 /** It lasts for one term. */
 export class Leader {
     /** The number of the passwords that the accounts were given. */
@@ -31,6 +35,7 @@ export class Leader {
         await this.endForgottenPause().catch(failed);
         await this.handOverIfFull(record).catch(failed);
         await this.dropLostSlots(record).catch(failed);
+        await this.reserveConnections().catch(failed);
     }
 
     /**
@@ -66,6 +71,18 @@ export class Leader {
         member.log(
             `the accounts have the passwords of number ${rotate} (quorum:credentials.rotate)`,
         );
+    }
+
+    /** Patroni creates these accounts without the right to connect while applications hold every connection. */
+    public async reserveConnections(): Promise<void> {
+        const { server } = this.context;
+        const roles = await server.rows<{ name: string }>(WITHOUT_RESERVE);
+        if (roles.length === 0) return;
+        const names = roles.map(({ name }) => quoteName(name)).join(", ");
+        await server.run(STATEMENT_SECONDS, [
+            "SET synchronous_commit = local",
+            `GRANT pg_use_reserved_connections TO ${names} WITH INHERIT TRUE`,
+        ]);
     }
 
     /** Resumes a pooler that two rounds in a row have found paused. */

@@ -1,7 +1,7 @@
 // What this member reports about its server. At rest that is one query; Patroni is asked only when the server does not answer.
 
 import { podOf } from "../../../../plan/names";
-import { commandIn } from "../../../../pod/agent/obstacles";
+import { commandIn, memberCommand } from "../../../../pod/agent/obstacles";
 import type { Observation, Problem } from "../../../../pod/report";
 import { MAX_LAG_BYTES, MAX_LAG_MB, type PatroniSettings } from "../plans";
 import type { Context } from "./context";
@@ -156,6 +156,6 @@ function broken(context: Context, state: string): Problem {
     const { name } = context.member;
     return {
         what: `the server of ${name} does not run (${state})`,
-        remedy: `The log of its container postgresql says why. If its data is broken and another member leads, copy it again: ${patronictl(context, "reinit", podOf(name), "--force")}`,
+        remedy: `Its log says why: ${memberCommand(context.member, "logs")}`,
     };
 }

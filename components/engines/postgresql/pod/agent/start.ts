@@ -9,8 +9,10 @@ import { rmSync } from "node:fs";
 import { awaitAdmission, checkOwner, UNFINISHED } from "../../../../pod/agent/admission";
 import type { DataVerbs } from "../../../../pod/agent/verbs";
 import type { ClusterRecord } from "../../../../pod/record";
+import { givesCopy } from "../../../../pod/stops";
 import { adminCreation } from "../accounts";
 import { SQL_PORT } from "../plans";
+import { standingAt } from "../standing";
 import { writeConfiguration } from "./configuration";
 import type { Context } from "./context";
 import { MissingPrograms, type Programs } from "./data-directory";
@@ -71,8 +73,13 @@ const diskVerbs = ({ member, members, data, dcs }: Context): DataVerbs => ({
     },
     mayCopy: async (record) => {
         // Patroni would also copy from a replica that has only taken the lock. This member would then vote for it (promotion.ts).
-        if ((await members.view(record)).leader === undefined) {
+        const { leader } = await members.view(record);
+        if (leader === undefined) {
             await member.waitBecause("has no data, and waits for a leader to copy from");
+            return false;
+        }
+        if (givesCopy(await standingAt(members)(leader).catch(() => undefined))) {
+            await member.waitBecause(`waits until ${leader} has given its present copy`);
             return false;
         }
         if (data.list().length > 0) {

@@ -9,6 +9,7 @@ import { podOf } from "../../../../plan/names";
 import { closeIfRemoved } from "../../../../pod/agent/removal";
 import type { AgentVerbs } from "../../../../pod/agent/verbs";
 import { messageOf } from "../../../../pod/log";
+import { CLEAR_SECONDS } from "../../../../pod/stops";
 import { waitFor } from "../../../../pod/wait";
 import type { Context } from "./context";
 
@@ -16,8 +17,10 @@ import type { Context } from "./context";
  * The time limit of the checkpoint, which is part of the grace period. If a checkpoint takes longer, the stop of the server completes it.
  */
 export const CHECKPOINT_SECONDS = 120;
-/** The time limit of a second checkpoint, after the member has waited for others. After a shorter wait, there is none. */
+/** The time limit of a second checkpoint, after the member has waited for others. */
 const NEXT_CHECKPOINT_SECONDS = 30;
+/** After a shorter wait, there is no second checkpoint. A wait for a schema change is longer, and leaves many changed pages. */
+const SHORT_WAIT_SECONDS = CLEAR_SECONDS;
 /** Kubernetes takes a pod that stops out of the Services. After so many seconds kube-proxy sends new reads to other members. */
 const ROUTING_SECONDS = 2;
 /**
@@ -44,7 +47,7 @@ export function stopVerbs(context: Context): Pick<AgentVerbs, "prepareStop" | "s
         stop: async (why) => {
             if (why === "end") {
                 if ((await closeIfRemoved(member)) && (await stopTogether(context))) return;
-            } else if (clock.now() >= checkpointedAt + NEXT_CHECKPOINT_SECONDS) {
+            } else if (clock.now() >= checkpointedAt + SHORT_WAIT_SECONDS) {
                 await checkpoint(NEXT_CHECKPOINT_SECONDS);
             }
             await drainPooler(context);

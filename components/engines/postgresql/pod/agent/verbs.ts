@@ -9,8 +9,10 @@ import { messageOf } from "../../../../pod/log";
 import { within } from "../../../../pod/wait";
 import type { Network } from "../network";
 import type { AgentPart } from "../plans";
+import { standingAt, standingOf } from "../standing";
 import { reloadIfChanged } from "./configuration";
 import { type Context, contextOf } from "./context";
+import { StartWatch } from "./copy-again";
 import { Follower } from "./follower";
 import { Leader, LEADER_SECONDS } from "./leader";
 import { observe } from "./observe";
@@ -47,7 +49,11 @@ export function agentVerbs(member: Member<AgentPart>, network: Network): AgentVe
         observe: () => observe(context, clock.now() < refusedAt + REFUSAL_SECONDS),
         obstacles: (seen) => obstacles(context, seen),
         connections: () => context.server.row(CONNECTIONS),
-        turns: { takingPart: async (_, record) => (await members.view(record)).takingPart },
+        turns: {
+            takingPart: async (_, record) => (await members.view(record)).takingPart,
+            standing: (name) =>
+                name === member.name ? standingOf(context.server) : standingAt(members)(name),
+        },
         hasStamps: true,
         ...stopVerbs(context),
         run: () => {
@@ -76,6 +82,7 @@ export function agentVerbs(member: Member<AgentPart>, network: Network): AgentVe
 function runAsMember(context: Context, address: WriteAddress): void {
     const { member } = context;
     const isReplica = () => address.role === "replica";
+    const watch = new StartWatch(context);
     let follower: Follower | undefined;
     every(member.pod, RECORD_SECONDS, async (say) => {
         follower = isReplica() ? (follower ?? new Follower(context, isReplica)) : undefined;
@@ -84,7 +91,8 @@ function runAsMember(context: Context, address: WriteAddress): void {
         const record = await member.readRecord();
         await reloadIfChanged(context, record).catch(failed);
         if (address.role !== undefined) await noteDisk(member).catch(failed);
-        await follower?.round(record);
+        await follower?.round(record).catch(failed);
+        await watch.round(record);
     });
 }
 

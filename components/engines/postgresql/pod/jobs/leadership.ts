@@ -3,10 +3,12 @@
 import { giveUpDisks } from "../../../../pod/jobs/epochs";
 import { allowance, givenUpBy, isAllowed } from "../../../../pod/jobs/job";
 import { awaitRoom } from "../../../../pod/jobs/procedure";
+import { awaitStop } from "../../../../pod/jobs/stops";
 import { Refused } from "../../../../pod/log";
 import { union, without } from "../../../../pod/record";
 import { electedOf, failsafeListOf, lastLeaderOf, NO_LAST_LEADER, votersOf } from "../dcs";
 import { electedBy } from "../newest";
+import { standingAt } from "../standing";
 import { memberOf } from "../view";
 import { type Cluster, ELECTION_SECONDS, NO_LEADER } from "./cluster";
 
@@ -146,6 +148,8 @@ async function moveFrom(cluster: Cluster, leader: string): Promise<void> {
     await job.waitUpTo(PREFERENCE_SECONDS, `not every member prefers ${primary} yet`, async () =>
         (await cluster.view()).prefers(primary),
     );
+    // Each attempt checks the successor.
+    await awaitStop(job, standingAt(cluster.members), {}, `leadership stays with ${leader}`);
     await job.await(`${primary} could not take over the leadership`, () =>
         switchOver(cluster, leader),
     );

@@ -1,12 +1,14 @@
 // The jobs of a major upgrade. The first one asks the members for it (../upgrade/steps.ts), and reports how far they are. They do not need
 // it after that, so the loss of its pod makes no outage longer. The second one waits for the steps that run beside the clients.
 
+import { awaitStop } from "../../../../pod/jobs/stops";
 import { PATIENCE_SECONDS } from "../../../../pod/jobs/upgrade-check";
 import type { MajorUpgradeJob, MajorUpgradeVerbs } from "../../../../pod/jobs/verbs";
 import { Refused } from "../../../../pod/log";
 import { type MajorUpgrade, without } from "../../../../pod/record";
 import { Members } from "../members";
 import type { Network } from "../network";
+import { standingAt } from "../standing";
 import { failed, isUndecided, silenceWatch } from "../upgrade/steps";
 
 const STEPS = {
@@ -70,6 +72,7 @@ async function leaderOfAll(job: MajorUpgradeJob, members: Members): Promise<stri
 }
 
 async function request(job: MajorUpgradeJob, members: Members, current: string): Promise<void> {
+    await awaitStop(job, standingAt(members), {}, `the data stays that of PostgreSQL ${current}`);
     const what = "an upgrade needs all members, and not all follow a primary closely";
     const primary = await job.waitUpTo(PATIENCE_SECONDS, what, () => leaderOfAll(job, members));
     if (primary === undefined) {

@@ -5,10 +5,12 @@
 // written before Patroni gets the values, and the hash when the values are in force. So after an interrupted job, the next one continues.
 
 import { createHash } from "node:crypto";
+import { awaitStop } from "../../../../pod/jobs/stops";
 import { Refused } from "../../../../pod/log";
 import { union, without } from "../../../../pod/record";
 import type { ServerSettings } from "../plans";
 import type { Traffic } from "../pooler";
+import { standingAt } from "../standing";
 import type { Cluster } from "./cluster";
 import { objectionTo } from "./trial";
 
@@ -136,6 +138,7 @@ export class Settings {
         for (const member of [...without(job.plan.members, leader), leader]) {
             const what = `${member} does not say whether a setting needs a restart`;
             if (!(await job.await(what, () => members.statusOf(member))).pending_restart) continue;
+            await awaitStop(job, standingAt(members), {}, `${member} lacks the new settings`);
             await job.step(`restart the server of ${member} in its pod: a setting needs it`);
             await job.change(`the server of ${member} does not restart`, () =>
                 this.restart(member),

@@ -11,6 +11,7 @@ import { Members } from "../members";
 import type { Network } from "../network";
 import type { UpgradeCheckPart } from "../plans";
 import { namesOf } from "../session";
+import { standingAt } from "../standing";
 import { type AskNames, DATABASES } from "../upgrade/afterwards";
 import { LIBRARIES, missingLibraries, PROGRAM_SECONDS } from "../upgrade/libraries";
 import { refuseObstacles } from "../upgrade/obstacles";
@@ -27,11 +28,11 @@ export function upgradeCheckVerbs(job: Check, network: Network): UpgradeCheckVer
     return {
         checkImage: async () => refuseOldPatroni(await job.pod.tools()),
         checkCluster: async () => {
-            await awaitMembers(job, async (member) =>
+            const whyAway = async (member: string) =>
                 (await view()).upToDate.includes(member)
                     ? undefined
-                    : "neither leads nor follows the primary closely",
-            );
+                    : "neither leads nor follows the primary closely";
+            await awaitMembers(job, whyAway, standingAt(members));
             const { leader } = await view();
             // The check of the members has passed, so the leader was allowed to be away. The restart may be its repair.
             if (leader === undefined) {

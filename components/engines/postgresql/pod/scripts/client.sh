@@ -11,7 +11,14 @@ if [[ ${1:-} == --admin ]]; then
     echo "postgres can connect only by the socket of a running server: run this in the container postgresql of a member" >&2
     exit 1
   fi
-  PGHOST=/run/postgresql PGDATABASE=postgres PGUSER=postgres exec psql "${@:2}"
+  export PGHOST=/run/postgresql PGDATABASE=postgres PGUSER=postgres
+  # Clients that are being refused use up the reserved connections too. A connection for replication has a limit of its own, and also runs SQL.
+  has_room="SELECT count(*) + 15 < current_setting('max_connections')::int FROM pg_stat_activity WHERE backend_type = 'client backend'"
+  if [[ $(PGCONNECT_TIMEOUT=5 psql -XAtc "$has_room" 2>&1 </dev/null) =~ ^f$|"too many clients" ]]; then
+    export PGSERVICE=crowded PGSERVICEFILE=/tmp/crowded.conf
+    [[ -s $PGSERVICEFILE ]] || printf '[crowded]\nreplication=database\n' >"$PGSERVICEFILE"
+  fi
+  exec psql "${@:2}"
 fi
 # libpq accepts only a plain file that no other user can read.
 file=$(mktemp /tmp/client.XXXXXX)
