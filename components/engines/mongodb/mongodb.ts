@@ -29,7 +29,7 @@ import {
     USERS_DATABASE,
 } from "./pod/plans";
 import { withSettings } from "./pod/settings";
-import { settingRefusal } from "./settings";
+import { CONNECTION_LIMIT, settingRefusal } from "./settings";
 
 const MONGODB: Port = { name: "mongodb", port: PORT, scope: "client" };
 
@@ -139,6 +139,10 @@ function configuration({ spec }: PodFacts): Record<string, string> {
         net: {
             port: MONGODB.port,
             bindIpAll: true,
+            // For the member's agent, and for `quorum sql --admin`.
+            ...(spec.settings?.[CONNECTION_LIMIT] !== undefined && {
+                maxIncomingConnectionsOverride: ["127.0.0.1"],
+            }),
             // Nothing uses the socket, and its directory is on no volume.
             unixDomainSocket: { enabled: false },
             // Members verify one another's certificates by name, and authenticate with the keyfile. Clients have passwords.

@@ -2,7 +2,7 @@
 // (https://www.mongodb.com/docs/manual/reference/configuration-options/). A setting is accepted when it is known to be harmless. Others need
 // an entry in `allowChanges`, and those that Quorum depends on are always refused.
 
-import { unknownSetting } from "../../specification/allowances";
+import { allowance, unknownSetting } from "../../specification/allowances";
 import { nearest } from "../../specification/nearest";
 import { GIB, parseQuantity } from "../../specification/quantity";
 import type { CompleteSpec } from "../../specification/spec";
@@ -42,8 +42,6 @@ export const HARMLESS: Readonly<Record<string, Values>> = {
             value === "disabled" || value.split(",").every((each) => COMPRESSORS.includes(each)),
         text: `disabled, or some of ${COMPRESSORS.join(",")}`,
     },
-    // Each other member, agent, job and exporter needs some.
-    "net.maxIncomingConnections": whole(100),
     "operationProfiling.mode": oneOf("off", "slowOp", "all"),
     "operationProfiling.slowOpSampleRate": number(0, 1),
     "operationProfiling.slowOpThresholdMs": whole(0),
@@ -92,10 +90,25 @@ const REFUSED: readonly (readonly [names: readonly string[], why: string])[] = [
     ],
 ];
 
+/** Without it, mongod accepts connections until its memory ends. */
+export const CONNECTION_LIMIT = "net.maxIncomingConnections";
+
+/** mongod can exempt addresses from the limit, and no accounts. Other members, jobs and the archive have addresses like any application. */
+function limitRefusal(spec: CompleteSpec, value: string): string | undefined {
+    const [values, entry] = [whole(100), allowance("setting", CONNECTION_LIMIT)];
+    if (!values.has(value, spec)) return `must be ${values.text}`;
+    if (spec.allowChanges.includes(entry)) return undefined;
+    return (
+        "lets applications use up the connections that other members, jobs and the archive need. Remove it, and limit the applications' maxPoolSize. " +
+        `To use it at your own risk, keep this entry for as long as the setting: quorum:allowChanges ["${entry}"]`
+    );
+}
+
 const isBelow = (name: string, other: string): boolean => `${name}.`.startsWith(`${other}.`);
 
 /** Why a setting is refused; `undefined` when it is accepted. */
 export function settingRefusal(spec: CompleteSpec, name: string, value: string) {
+    if (name === CONNECTION_LIMIT) return limitRefusal(spec, value);
     if (Object.hasOwn(HARMLESS, name)) {
         const values = HARMLESS[name]!;
         return values.has(value, spec) ? undefined : `must be ${values.text}`;
@@ -103,7 +116,7 @@ export function settingRefusal(spec: CompleteSpec, name: string, value: string) 
     const related = (other: string) => isBelow(name, other) || isBelow(other, name);
     const refused = REFUSED.find(([names]) => names.some(related));
     if (refused) return refused[1];
-    const known = Object.keys(HARMLESS);
+    const known = [...Object.keys(HARMLESS), CONNECTION_LIMIT];
     const clash = [...known, ...Object.keys(spec.settings ?? {})].find(
         (other) => other !== name && related(other),
     );

@@ -331,19 +331,6 @@ describe("a member reports", () => {
             problems: [],
         });
     });
-    test("that it cannot catch up, and what a person must do", async () => {
-        const scene = new MongoScene();
-        scene.set.states[C] = "RECOVERING";
-        scene.set.tooStale.add(C);
-        expect((await scene.agent(C).verbs.observe()).problems).toEqual([
-            {
-                what: `${C} was away for longer than the oplog reaches and cannot catch up by itself`,
-                remedy:
-                    "Remove its data, and it copies everything: kubectl --namespace shop exec orders-c-0-0 --container mongodb -- " +
-                    "rm -rf /quorum/data/db; kubectl --namespace shop delete pod orders-c-0-0",
-            },
-        ]);
-    });
     test("that its server refuses the agent's password, and stays ready", async () => {
         const scene = new MongoScene();
         scene.set.once("replSetGetStatus", serverError(18, "Authentication failed."));
@@ -395,5 +382,45 @@ describe("before its stop", () => {
         const scene = new MongoScene(members, { preferred: C });
         await stops(scene, name);
         expect(scene.set.asked("replSetStepDown")).toEqual([]);
+    });
+});
+
+describe("a member that was away for longer than the oplog reaches", () => {
+    /** Its agent has run for so many seconds. */
+    async function stale(
+        seconds: number,
+        change: (scene: MongoScene) => unknown = () => undefined,
+    ) {
+        const scene = withData();
+        scene.set.states[C] = "RECOVERING";
+        scene.set.tooStale.add(C);
+        change(scene);
+        const { verbs, member } = scene.agent(C);
+        await member.readRecord();
+        verbs.run!();
+        await scene.clock.sleep(seconds);
+        return { scene, verbs, isStopped: scene.commands.includes("bash -c kill -TERM 1") };
+    }
+
+    test("gives up its vote, and starts again without its data", async () => {
+        const { scene, verbs, isStopped } = await stale(100);
+        expect([scene.set.votes, isStopped]).toEqual(["110", true]);
+        expect((await verbs.observe()).problems).toEqual([]);
+        scene.set.states[C] = "DOWN";
+        await verbs.start();
+        expect(scene.agent(C).member.disk.has("db/WiredTiger")).toBe(false);
+    });
+    test("keeps its data if no other member answers by then", async () => {
+        const { scene, verbs } = await stale(100);
+        for (const each of THREE) scene.set.states[each] = "DOWN";
+        await verbs.start();
+        expect(scene.agent(C).member.disk.has("db/WiredTiger")).toBe(true);
+    });
+    test.each<[string, number, (scene: MongoScene) => unknown]>([
+        ["while its server may find another source", 80, () => undefined],
+        ["without a primary", 300, ({ set }) => (set.primary = undefined)],
+        ["until a majority has the set's last change", 300, ({ set }) => (set.isCommitted = false)],
+    ])("goes on %s", async (_, seconds, change) => {
+        expect((await stale(seconds, change)).isStopped).toBe(false);
     });
 });

@@ -31,6 +31,8 @@ export class ImitatedSet {
     public readonly optimes: Record<string, { t: number; i: number }> = {};
     public readonly locked = new Set<string>();
     public readonly tooStale = new Set<string>();
+    /** The long operations that every member lists. */
+    public operations: object[] = [];
     public readonly users: Command[] = [];
     /** When each frozen member was frozen. */
     public readonly frozen = new Map<string, number>();
@@ -150,6 +152,7 @@ export class ImitatedSet {
                 ...(self?.priority === 0 && { passive: true }),
             };
         },
+        aggregate: () => ({ cursor: { firstBatch: this.operations } }),
         replSetGetConfig: () => ({ config: this.config(), commitmentStatus: this.isCommitted }),
         replSetGetStatus: (_, { member }) => ({
             date: new Date(this.clock.now() * 1000),

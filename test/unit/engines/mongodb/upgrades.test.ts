@@ -34,13 +34,13 @@ describe("before members are restarted", () => {
             /REFUSED: .*orders-b-0 \(is 90 s behind the primary\)/,
         );
     });
-    test("a member that cannot catch up is named, with its remedy", async () => {
+    test("an index build is awaited", async () => {
         const scene = cluster();
-        scene.set.tooStale.add(B);
-        scene.set.states[B] = "RECOVERING";
-        expect((await scene.upgradeCheck()).output).toMatch(
-            /REFUSED: .*orders-b-0 \(was away for longer than the oplog reaches.* rm -rf/,
-        );
+        scene.set.operations = [{ ns: "app.orders", progress: { done: 1, total: 4 } }];
+        scene.clock.after(200, () => (scene.set.operations = []));
+        const { hasSucceeded, output } = await scene.upgradeCheck();
+        expect(output).toContain(`${B} builds an index of app.orders (25 % done)`);
+        expect([hasSucceeded, scene.clock.now() >= 200]).toEqual([true, true]);
     });
     test.each([
         [[], 120, false],

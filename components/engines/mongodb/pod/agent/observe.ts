@@ -14,7 +14,6 @@ import {
 } from "../answers";
 import { nameOf } from "../configuration";
 import { MAX_VOTERS } from "../plans";
-import { remedyOfStale, TOO_STALE } from "../stale";
 import { isExpectedInSet } from "./removed";
 import type { Server } from "./server";
 
@@ -76,14 +75,14 @@ const refusedLogin = ({ name, pod }: Server["member"]): Problem => ({
 
 /** A member that is neither PRIMARY nor SECONDARY. */
 async function absent(server: Server, hello: Hello): Promise<Observation> {
-    const { name, pod, record } = server.member;
+    const { name, record } = server.member;
     const voters = hello.hosts?.length ?? Math.min(MAX_VOTERS, record.members.length);
-    const because = (unready: string, ...problems: Problem[]): Observation => ({
+    const because = (unready: string): Observation => ({
         unready,
         acceptsWrites: false,
         counts: false,
         quorum: majorityOf(voters),
-        problems,
+        problems: [],
     });
     if (hello.isreplicaset) {
         return isExpectedInSet(server)
@@ -92,12 +91,8 @@ async function absent(server: Server, hello: Hello): Promise<Observation> {
     }
     // A member that copies its data may have no users yet, and refuses the login.
     const status = await server.set.status(name).catch(() => undefined);
-    if (status?.tooStale) {
-        return because("it cannot catch up", {
-            what: `${name} ${TOO_STALE}`,
-            remedy: remedyOfStale(pod, name),
-        });
-    }
+    if (status?.tooStale)
+        return because("it was away for longer than the oplog reaches, and is to be copied again");
     const state = (status && entryOf(status, name)?.stateStr) ?? "STARTUP2";
     return because(
         state === "STARTUP2" ? "it starts, or copies its data" : `its state is ${state}`,

@@ -11,6 +11,7 @@ import { DATA, PRIVATE_FILES, RESTORED } from "../plans";
 import { provideCertificates } from "./certificates";
 import { expectInSet } from "./removed";
 import { IDENTITY, type Server } from "./server";
+import { removeIfStale } from "./stale";
 import { abstain } from "./vote";
 
 /** The time limit for removing a data directory, in seconds. */
@@ -21,6 +22,7 @@ export async function start(server: Server): Promise<readonly string[]> {
     const { pod, plan, name } = member;
     const disk = diskVerbs(server);
     await checkOwner(member);
+    await removeIfStale(server, () => disk.emptyDisk());
     const flaw = flawOfProcessor(machine(), () => readFileSync("/proc/cpuinfo", "utf8"));
     if (flaw)
         member.log(

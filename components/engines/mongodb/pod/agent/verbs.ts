@@ -6,12 +6,14 @@ import { messageOf } from "../../../../pod/log";
 import { without } from "../../../../pod/record";
 import { healthyIn, takesPart } from "../answers";
 import { handOver } from "../handover";
+import { standingOf } from "../standing";
 import { reloadCertificates } from "./certificates";
 import { continueForming } from "./forming";
 import { observer } from "./observe";
 import { obstacles } from "./obstacles";
 import { restarter } from "./removed";
 import type { Server } from "./server";
+import { staleWatch } from "./stale";
 import { start } from "./start";
 import { reclaimVote } from "./vote";
 
@@ -37,16 +39,19 @@ export function agentVerbs(server: Server): AgentVerbs {
                 const hellos = await Promise.all(peers.map((peer) => set.helloIfAny(peer)));
                 return peers.filter((_, at) => takesPart(hellos[at]));
             },
+            standing: (name) => standingOf(set, name),
         },
         hasStamps: true,
         stop: (why) => stepDown(server, why),
         run: () => {
             const restartIfRemoved = restarter(server);
+            const copyIfStale = staleWatch(server);
             every(member.pod, 1, async () => (await continueForming(server)) && FORMING_SECONDS);
             every(member.pod, DUTY_SECONDS, async () => {
                 const hello = await set.helloIfAny(member.name);
                 await restartIfRemoved(hello);
                 if (!hello) return;
+                await copyIfStale(hello);
                 await reclaimVote(server, hello);
                 if (takesPart(hello)) await reloadCertificates(server);
             });

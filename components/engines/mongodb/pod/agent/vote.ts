@@ -43,7 +43,7 @@ export async function abstain(server: Server, members: readonly string[]): Promi
 }
 
 /** Of two voters the other one has every acknowledged write, and needs this vote to be primary. */
-function isOneOfTwoVoters(member: string, members: SetConfig["members"]): boolean {
+export function isOneOfTwoVoters(member: string, members: SetConfig["members"]): boolean {
     const voters = votersIn(members).map(nameOf);
     return voters.length === 2 && voters.includes(member);
 }

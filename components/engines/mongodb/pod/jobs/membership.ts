@@ -2,6 +2,7 @@
 
 import { findOnDisks, refuseUnlessAdopted } from "../../../../pod/jobs/adoption";
 import { isMajority } from "../../../../pod/jobs/job";
+import { awaitStop } from "../../../../pod/jobs/stops";
 import type { Formed, MembershipJob, MembershipVerbs } from "../../../../pod/jobs/verbs";
 import { Refused } from "../../../../pod/log";
 import { entryOf, healthyIn } from "../answers";
@@ -9,7 +10,7 @@ import { arranging, joining, nameOf, naming, votersIn } from "../configuration";
 import { handOver } from "../handover";
 import { OWNER_ROLES, type PlannedSet } from "../plans";
 import { CATCH_UP_SECONDS, type ReplicaSet } from "../replica-set";
-import { isTooStale, remedyOfStale, TOO_STALE } from "../stale";
+import { standingOf } from "../standing";
 import { Primary } from "./primary";
 import { awaitHealthy, moveAway } from "./retirement";
 import { finalize } from "./upgrades";
@@ -97,10 +98,6 @@ async function hasJoined(job: SetJob, primary: Primary, member: string): Promise
             `${member} cannot join the replica set`,
             joining(planned, set.hostOf(member)),
         );
-    } else if (await isTooStale(set, status, member)) {
-        throw new Refused(
-            `${member} ${TOO_STALE}. Nothing was removed. ${remedyOfStale(job.pod, member)}`,
-        );
     }
     return false;
 }
@@ -146,6 +143,9 @@ async function lead(job: SetJob, primary: Primary): Promise<void> {
     await job.changeRecord({ preferred });
     await primary.await(`${preferred} does not lead`, async (leader) => {
         if (leader === preferred) return true;
+        const standing = (member: string) => standingOf(primary.set, member);
+        // The handover checks the successor.
+        await awaitStop(job, standing, {}, `leadership stays with ${leader}`);
         await job.lookAtRecord();
         // An attempt that fails may have stopped writes, so the next one does not follow at once.
         if (!(await handOver(primary.set, leader, preferred)))

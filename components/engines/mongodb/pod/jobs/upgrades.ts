@@ -9,7 +9,7 @@ import { lagOf } from "../answers";
 import { nameOf } from "../configuration";
 import type { NextRelease } from "../plans";
 import { CATCH_UP_SECONDS, type ReplicaSet } from "../replica-set";
-import { isTooStale, remedyOfStale, TOO_STALE } from "../stale";
+import { standingOf } from "../standing";
 import { Primary } from "./primary";
 import { checkSettings } from "./settings-check";
 
@@ -35,10 +35,11 @@ export function upgradeCheckVerbs(
     const whyAway = async (member: string) => {
         const status = await primary.status();
         const lag = lagOf(status, member);
-        if (lag !== undefined)
-            return lag < CATCH_UP_SECONDS ? undefined : `is ${lag} s behind the primary`;
-        if (!(await isTooStale(set, status, member))) return "is not PRIMARY or SECONDARY";
-        return `${TOO_STALE}. ${remedyOfStale(job.pod, member)}`;
+        if (lag === undefined) return "is not PRIMARY or SECONDARY";
+        if (lag < CATCH_UP_SECONDS) return undefined;
+        const own = (await set.config(member)).members.find((each) => nameOf(each) === member);
+        const isDelayed = Number(own && Reflect.get(own, "secondaryDelaySecs")) > 0;
+        return `is ${lag} s behind the primary${isDelayed ? ", as its secondaryDelaySecs asks" : ""}`;
     };
     return {
         checkImage: async () => {
@@ -55,7 +56,7 @@ export function upgradeCheckVerbs(
             );
             if (compatibility !== undefined) {
                 checkCompatibility(job, compatibility);
-                return awaitMembers(job, whyAway);
+                return awaitMembers(job, whyAway, (member) => standingOf(set, member));
             }
             const what = `no member is primary, so ${UNKNOWN}`;
             // The update may be the repair that the members need.
