@@ -26,7 +26,7 @@ FROM performance_schema.metadata_locks JOIN performance_schema.threads thread ON
 LEFT JOIN performance_schema.replication_applier_status_by_worker worker ON worker.thread_id = thread.thread_id
 LEFT JOIN performance_schema.events_stages_current stage ON stage.thread_id = thread.thread_id
 WHERE object_type = 'TABLE' AND lock_status = 'GRANTED' AND ${CHANGES_SCHEMA}
-    AND object_name NOT LIKE '#sql%' AND PROCESSLIST_COMMAND <> 'Sleep'
+    AND object_name NOT LIKE '#sql%' AND object_schema <> 'dummy_sdi_db' AND PROCESSLIST_COMMAND <> 'Sleep'
     AND NOT (worker.thread_id IS NOT NULL AND IFNULL(PROCESSLIST_STATE, '') LIKE 'Waiting for % lock')
 GROUP BY verb, id`;
 
