@@ -12,8 +12,12 @@ export interface Target {
     readonly database?: string;
     /** Whether the command is sent without a login. Default: it is sent as the user `quorum`. */
     readonly isAnonymous?: boolean;
-    /** Another login, of an account in the database `admin`. */
-    readonly login?: { readonly username: string; readonly password: string };
+    /** Another login, for this command only. Its account is in the database `source`, by default `admin`. */
+    readonly login?: {
+        readonly username: string;
+        readonly password: string;
+        readonly source?: string;
+    };
     /** The name for which the server's certificate must be valid. Default: the member's host name. */
     readonly certifiedAs?: string;
 }
@@ -41,6 +45,32 @@ const OPTIONS: MongoClientOptions = {
  */
 const INTERNAL_OPTIONS = { minPoolSizeCheckFrequencyMS: 60 * 1000 };
 
+function connect(client: MongoClient): Promise<unknown> {
+    // After a refused connection the driver would try again until its time is up.
+    const opened = new Promise((resolve, reject) => {
+        client.once("serverHeartbeatFailed", ({ failure }) => reject(failure));
+        client.connect().then(resolve, reject);
+    });
+    return within(COMMAND_SECONDS, opened);
+}
+
+/** Logs in through a Service on a new connection, and closes it. */
+export async function logInAsApplication(pod: Pod, service: string): Promise<void> {
+    const { database } = pod.cluster;
+    const client = new MongoClient(`mongodb://${pod.serviceHost(service)}:${PORT}`, {
+        ...OPTIONS,
+        ca: pod.certificate("ca.crt"),
+        auth: { username: database, password: pod.password("app-password") },
+        authSource: database,
+    });
+    try {
+        await connect(client);
+        await within(COMMAND_SECONDS, client.db(database).command({ ping: 1 }));
+    } finally {
+        client.close().catch(() => undefined);
+    }
+}
+
 /** `authorities` returns the certificates that are trusted now. */
 export function sender(pod: Pod, authorities = () => [pod.certificate("ca.crt")]): Send {
     const clients = new Map<string, { client: MongoClient; opened: Promise<unknown> }>();
@@ -51,24 +81,23 @@ export function sender(pod: Pod, authorities = () => [pod.certificate("ca.crt")]
             ...(certifiedAs !== undefined && { servername: certifiedAs }),
             ...(!isAnonymous && {
                 auth: login ?? { username: "quorum", password: pod.password("admin-password") },
+                authSource: login?.source ?? "admin",
             }),
         });
         Object.assign(client.options, INTERNAL_OPTIONS);
-        // After a refused connection the driver would try again until its time is up.
-        const opened = new Promise((resolve, reject) => {
-            client.once("serverHeartbeatFailed", ({ failure }) => reject(failure));
-            client.connect().then(resolve, reject);
-        });
-        return { client, opened: within(COMMAND_SECONDS, opened) };
+        return { client, opened: connect(client) };
     };
     return async (target, command) => {
         const { member, isAnonymous, login, certifiedAs } = target;
         const key = JSON.stringify([member, isAnonymous, login, certifiedAs]);
         const entry = clients.get(key) ?? open(target);
         clients.set(key, entry);
-        const drop = (error: unknown): never => {
+        const close = () => {
             if (clients.get(key) === entry) clients.delete(key);
             entry.client.close().catch(() => undefined);
+        };
+        const drop = (error: unknown): never => {
+            close();
             throw error;
         };
         await entry.opened.catch(drop);
@@ -78,8 +107,10 @@ export function sender(pod: Pod, authorities = () => [pod.certificate("ca.crt")]
         // A client keeps its password for further connections. After a rotation only a new client has the right one.
         const isUsable = (error: unknown) =>
             isServerError(error) && (isAnonymous ?? !hasCode(error, CODES.AuthenticationFailed));
-        return within("hello" in command ? CONNECT_SECONDS : COMMAND_SECONDS, answer).catch(
-            (error: unknown) => (isUsable(error) ? Promise.reject(error as Error) : drop(error)),
-        );
+        return within("hello" in command ? CONNECT_SECONDS : COMMAND_SECONDS, answer)
+            .catch((error: unknown) =>
+                isUsable(error) ? Promise.reject(error as Error) : drop(error),
+            )
+            .finally(() => login && close());
     };
 }
