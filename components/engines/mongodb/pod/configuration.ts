@@ -3,6 +3,8 @@
 //
 // Every voter has priority 1. A member with a higher one calls an election after each of its restarts. On a busy node it often loses that
 // election, and then nobody leads for 10 s [measured: 8.0.23, 5 of 10 elections].
+//
+// An administrator may hide or delay a member, or lower its priority. No change here takes that back.
 
 import { memberAt } from "../../../pod/pod";
 import { without } from "../../../pod/record";
@@ -14,6 +16,8 @@ export interface SetMember {
     readonly host: string;
     readonly votes: number;
     readonly priority: number;
+    readonly hidden?: boolean;
+    readonly secondaryDelaySecs?: number;
     readonly tags?: Readonly<Partial<Record<string, string>>>;
     /** Drivers that connect by the name `outside` are told the other members' names of that horizon. */
     readonly horizons?: { readonly outside: string } | undefined;
@@ -35,7 +39,7 @@ interface Step {
 /** Works out the next step from the present members and the primary's name; `undefined` when nothing has to change. */
 export type Change = (members: readonly SetMember[], primary: string) => Step | undefined;
 
-/** The tag of a member that has given up its vote while it copies the data. The set keeps it, because the disk may be lost again. */
+/** The tag with the priority of a member that has given up its vote while it copies the data. The set keeps it, because the disk may be lost again. */
 export const OWED = "owedPriority";
 
 export const nameOf = ({ host }: SetMember): string => memberAt(host);
@@ -47,6 +51,24 @@ const find = (members: readonly SetMember[], member: string) =>
     members.find((each) => nameOf(each) === member);
 
 const isOwed = (member: SetMember | undefined): boolean => member?.tags?.[OWED] !== undefined;
+
+/** The server allows these members no priority. */
+const isSetAside = ({ hidden, secondaryDelaySecs = 0 }: SetMember): boolean =>
+    hidden === true || secondaryDelaySecs > 0;
+
+/** The priority that a member has whenever it votes. */
+function priorityOf(member: SetMember): number {
+    if (isSetAside(member)) return 0;
+    return Math.min(1, member.votes > 0 ? member.priority : Number(member.tags?.[OWED] ?? 1));
+}
+
+/** The field by which an administrator keeps a member from leading; `undefined` if there is none. */
+export function restrictionOf(member: SetMember): string | undefined {
+    const { hidden, secondaryDelaySecs: delay = 0 } = member;
+    if (delay > 0) return `secondaryDelaySecs: ${delay}`;
+    if (hidden) return "hidden: true";
+    return priorityOf(member) === 0 ? "priority: 0" : undefined;
+}
 
 type Vote = "votes" | "has none" | "is owed one";
 
@@ -60,9 +82,9 @@ function withVote(members: readonly SetMember[], member: string, vote: Vote): Se
         const others = Object.entries(each.tags ?? {}).filter(([tag]) => tag !== OWED);
         const tags = {
             ...Object.fromEntries(others),
-            ...(vote === "is owed one" && { [OWED]: "1" }),
+            ...(vote === "is owed one" && { [OWED]: `${priorityOf(each)}` }),
         };
-        return { ...each, votes, priority: votes, tags };
+        return { ...each, votes, priority: votes && priorityOf(each), tags };
     });
 }
 
@@ -147,7 +169,11 @@ export const arranging =
                 .flatMap(({ name }) => find(members, name) ?? [])
                 .filter((each) => voteOf(each) !== isNot)
                 .map(nameOf);
-        const [[gains], losing] = [those(1, "votes"), those(0, "has none")];
+        const [voteless, losing] = [those(1, "votes"), those(0, "has none")];
+        const gains = voteless.find((name) => {
+            const member = find(members, name)!;
+            return isOwed(member) || !isSetAside(member);
+        });
         if (gains !== undefined && votersIn(members).length < MAX_VOTERS) {
             return { text: `${gains} votes`, members: withVote(members, gains, "votes") };
         }
@@ -167,14 +193,18 @@ function adjusting(
     const zoneOf = (each: SetMember) =>
         plan.find(({ name }) => name === nameOf(each))?.zone ?? each.tags?.["zone"];
     const wrong = members.filter(
-        (each) => each.priority !== each.votes || each.tags?.["zone"] !== zoneOf(each),
+        (each) => each.priority > 1 || each.tags?.["zone"] !== zoneOf(each),
     );
     if (wrong.length === 0) return undefined;
     return {
         text: `priorities and zones: ${wrong.map(nameOf).join(", ")}`,
         members: members.map((each) =>
             wrong.includes(each)
-                ? { ...each, priority: each.votes, tags: { ...each.tags, zone: zoneOf(each) } }
+                ? {
+                      ...each,
+                      priority: Math.min(each.priority, 1),
+                      tags: { ...each.tags, zone: zoneOf(each) },
+                  }
                 : each,
         ),
     };

@@ -9,6 +9,8 @@ export interface ConfigMember {
     readonly host: string;
     readonly priority: number;
     readonly votes: number;
+    readonly hidden?: boolean;
+    readonly secondaryDelaySecs?: number;
     readonly tags: Readonly<Record<string, string>>;
     readonly horizons?: Readonly<Record<string, string>>;
 }
@@ -55,6 +57,9 @@ function checkMembers(members: readonly ConfigMember[]): void {
     }
     if (members.some(({ votes, priority }) => votes === 0 && priority > 0)) {
         throw invalid("priority must be 0 when non-voting (votes:0)");
+    }
+    if (members.some((each) => (each.hidden ?? each.secondaryDelaySecs) && each.priority > 0)) {
+        throw invalid("priority must be 0 when hidden=true, and when secondaryDelaySecs is used");
     }
     if (!members.some(({ priority }) => priority > 0)) {
         throw invalid(

@@ -1,6 +1,11 @@
 // MongoDB's membership job, with an imitated replica set.
 import { describe, expect, test } from "vitest";
 import { mongodb, replicaSetOf } from "../../../../components/engines/mongodb/mongodb.js";
+import {
+    abstaining,
+    reclaimingVote,
+    type SetMember,
+} from "../../../../components/engines/mongodb/pod/configuration.js";
 import { given } from "../../given.js";
 import { A, B, C } from "../../pod/scene.js";
 import { hostOf, SET_ID } from "./imitation.js";
@@ -82,6 +87,33 @@ test("members join the set that the first one has formed: without a vote, which 
         tags: { zone: "c" },
     });
     expect(scene.api.record).toMatchObject({ forming: "", members: THREE, preferred: A });
+});
+
+describe.each([
+    ["hidden: true", { priority: 0, hidden: true }],
+    ["secondaryDelaySecs: 60", { priority: 0, secondaryDelaySecs: 60 }],
+    ["priority: 0", { priority: 0 }],
+    ["hidden: true", { priority: 0, votes: 0, hidden: true }],
+])("a member that was given %s by hand (%j)", (field, change) => {
+    test("keeps that", async () => {
+        const scene = older();
+        scene.set.configure(C, change);
+        expect((await scene.membership()).hasSucceeded).toBe(true);
+        expect(scene.set.members).toMatchObject([{ priority: 1 }, { priority: 1 }, change]);
+    });
+    test("is refused as the preferred primary", async () => {
+        const scene = new MongoScene();
+        scene.set.configure(C, change);
+        expect((await scene.membership({ primary: C })).output).toContain(
+            `REFUSED: ${C} is the preferred primary, and cannot lead: rs.reconfig has given it ${field}.`,
+        );
+        expect(scene.set.asked("replSetReconfig")).toEqual([]);
+    });
+    test("keeps that when it has lost its disk and copied the data", () => {
+        const before = new MongoScene().set.configure(C, change).members as SetMember[];
+        const without = abstaining(C)(before, A)?.members ?? before;
+        expect((reclaimingVote(C)(without, A)?.members ?? without)[2]).toEqual(before[2]);
+    });
 });
 
 test("the application's user is made once, and its password is in no message", async () => {

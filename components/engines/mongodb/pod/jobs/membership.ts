@@ -11,6 +11,7 @@ import { OWNER_ROLES, type PlannedSet } from "../plans";
 import { CATCH_UP_SECONDS, type ReplicaSet } from "../replica-set";
 import { isTooStale, remedyOfStale, TOO_STALE } from "../stale";
 import { Primary } from "./primary";
+import { refuseRestricted } from "./restrictions";
 import { awaitHealthy, moveAway } from "./retirement";
 import { finalize } from "./upgrades";
 
@@ -29,6 +30,7 @@ export function membershipVerbs(job: SetJob, set: ReplicaSet): MembershipVerbs {
         // An upgrade is finalized before the job waits for any member, so that it names a member that does not answer.
         gather: async () => {
             await job.await("the members cannot be listed", listed);
+            await refuseRestricted(job, primary);
             if (job.plan.finalize !== "") await finalize(job, primary);
         },
         takesPart: isHealthy,
