@@ -24,10 +24,7 @@ export interface Binding {
     /** A secret. */
     password: pulumi.Output<string>;
     database: string;
-    /**
-     * All parts in one URL that needs no file; a secret. Its client does not verify the server, so a server that took over the host's name
-     * could get the password.
-     */
+    /** The same as {@link connection}, under the name that the specification has for it. */
     uri: pulumi.Output<string>;
     /**
      * All parts in one URL whose client verifies the server; a secret. It needs the file `/bindings/<cluster>/ca.crt`, so mount the binding's
@@ -49,13 +46,13 @@ export interface Login<Password = pulumi.Output<string>> {
 
 const portOf = ({ services }: Engine): number => services[0]!.ports[0]!.port;
 
-/** The URL with which an account connects. */
+/** The URL with which an account connects, and verifies the server. */
 export function uriOf(
     engine: Engine,
     { spec, service, seeds, address, isRemote }: PodFacts,
     { username, password, database, parameters: own }: Login<string>,
-    given = engine.protocol.parameters(spec),
 ): string {
+    const given = engine.protocol.verifying(`/bindings/${spec.name}/ca.crt`, spec);
     const parameters = new URLSearchParams({ ...given, ...own }).toString().replaceAll("%2F", "/");
     // A Service has only the members of its own Kubernetes cluster. While they are down, MongoDB's drivers can ask another member.
     const others =
@@ -79,13 +76,12 @@ export const applicationLogin = (
 });
 
 export function bindingOf(
-    { engine, facts, spec }: Cluster,
+    { engine, facts }: Cluster,
     login: Login,
     authority?: pulumi.Output<string>,
 ): Binding {
     const { username, password, database } = login;
-    const url = (parameters?: Readonly<Record<string, string>>) =>
-        password.apply((text) => uriOf(engine, facts, { ...login, password: text }, parameters));
+    const url = password.apply((text) => uriOf(engine, facts, { ...login, password: text }));
     return {
         type: engine.protocol.name,
         provider: engine.name,
@@ -94,8 +90,8 @@ export function bindingOf(
         username,
         password,
         database,
-        uri: url(),
-        connection: url(engine.protocol.verifying(`/bindings/${spec.name}/ca.crt`, spec)),
+        uri: url,
+        connection: url,
         ...(authority && { ca: authority }),
     };
 }

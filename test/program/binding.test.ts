@@ -35,24 +35,18 @@ const VERIFYING: Readonly<Record<string, string>> = {
 const VERIFYING_ONLY = "?sslmode=verify-full&sslrootcert=/bindings/orders/ca.crt";
 
 describe.each([
-    ["mysql", "mysql", 3306, ""],
-    ["postgresql", "postgresql", 5432, "?sslmode=require&channel_binding=require"],
-    [
-        "mongodb",
-        "mongodb",
-        27017,
-        "?replicaSet=orders&authSource=orders_db&tls=true&tlsInsecure=true",
-    ],
-    ["yugabytedb", "postgresql", 5433, "?sslmode=require"],
-    ["cockroachdb", "postgresql", 26257, "?sslmode=require"],
-    ["kaiwudb", "postgresql", 26257, "?sslmode=require"],
-])("%s", (engine, type, port, parameters) => {
+    ["mysql", "mysql", 3306],
+    ["postgresql", "postgresql", 5432],
+    ["mongodb", "mongodb", 27017],
+    ["yugabytedb", "postgresql", 5433],
+    ["cockroachdb", "postgresql", 26257],
+    ["kaiwudb", "postgresql", 26257],
+])("%s", (engine, type, port) => {
     test("has the same connection data in the stack's output and in a Secret", async () => {
         const result = await runProgram({ config: { ...CONFIG, engine } });
         expect(result.exitCode).toBe(0);
         const password = passwordOf(result);
-        const uri = `${type}://orders_db:${password}@${HOST}:${port}/orders_db${parameters}`;
-        const connection = `${uri.split("?")[0]}${VERIFYING[engine] ?? VERIFYING_ONLY}`;
+        const connection = `${type}://orders_db:${password}@${HOST}:${port}/orders_db${VERIFYING[engine] ?? VERIFYING_ONLY}`;
         const parts = {
             type,
             provider: engine,
@@ -64,7 +58,7 @@ describe.each([
         expect(result.outputs["binding"]).toEqual({
             ...parts,
             password: { secret: password },
-            uri: { secret: uri },
+            uri: { secret: connection },
             connection: { secret: connection },
             ca: AUTHORITY,
         });
@@ -92,7 +86,7 @@ describe.each([
                 ...parts,
                 port: `${port}`,
                 password,
-                uri,
+                uri: connection,
                 connection,
                 "ca.crt": AUTHORITY,
             },

@@ -212,10 +212,6 @@ test("the connection string lets the driver find the primary, and can verify the
     const service = "mongodb://app:secret@orders.orders.svc.cluster.local:27017/app";
     const login = { username: "app", password: "secret", database: "app" };
     expect(uriOf(mongodb, known, login)).toBe(
-        `${service}?replicaSet=orders&authSource=app&tls=true&tlsInsecure=true`,
-    );
-    const verifying = mongodb.protocol.verifying("/bindings/orders/ca.crt", known.spec);
-    expect(uriOf(mongodb, known, login, verifying)).toBe(
         `${service}?replicaSet=orders&authSource=app&tls=true&tlsCAFile=/bindings/orders/ca.crt`,
     );
 });

@@ -244,7 +244,7 @@ describe("access", () => {
         ]);
     });
 
-    test("the connection string is encrypted, binds the password to the connection, and goes to the write Service", () => {
+    test("the connection string verifies the server, binds the password to the connection, and goes to the write Service", () => {
         expect(
             uriOf(postgresql, facts(spec()), {
                 username: "app",
@@ -252,7 +252,7 @@ describe("access", () => {
                 database: "app",
             }),
         ).toBe(
-            "postgresql://app:secret@orders.orders.svc.cluster.local:5432/app?sslmode=require&channel_binding=require",
+            "postgresql://app:secret@orders.orders.svc.cluster.local:5432/app?sslmode=verify-full&channel_binding=require&sslrootcert=/bindings/orders/ca.crt",
         );
     });
 

@@ -154,12 +154,7 @@ const certificate = async () => {
 test("clients that verify names find the name that they use in the members' certificate", async () => {
     const shown = new X509Certificate(await certificate());
     const urls = [
-        uriOf(
-            yugabytedb,
-            known,
-            { username: "app", password: "x", database: "app" },
-            yugabytedb.protocol.verifying("ca.crt", known.spec),
-        ),
+        uriOf(yugabytedb, known, { username: "app", password: "x", database: "app" }),
         yugabytedb.kine!.endpoint(known, "x"),
     ];
     for (const url of urls.map((text) => new URL(text))) {
