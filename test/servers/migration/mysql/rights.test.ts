@@ -15,6 +15,7 @@ const SETUP = `CREATE DATABASE prod; USE prod; CREATE TABLE secrets (id INT PRIM
     GRANT ALL ON \`prod%\`.* TO ${EXACT.join()}; GRANT SELECT ON prod.* TO ${EXACT.join()};
     GRANT ALL ON \`%\`.* TO later; GRANT SELECT ON \`%d\`.* TO later;
     GRANT SELECT, DELETE ON \`pro%\`.* TO tied; GRANT SELECT, INSERT ON \`pro_\`.* TO tied;
+    CREATE USER office@'10.1.%' IDENTIFIED BY 'p'; GRANT SELECT ON prod.* TO office@'10.1.%';
     CREATE ROLE wide; GRANT SELECT ON \`pr%\`.* TO wide; GRANT wide TO later;
     CREATE USER aged IDENTIFIED BY 'p' PASSWORD EXPIRE INTERVAL 30 DAY PASSWORD REQUIRE CURRENT;
     CREATE USER young IDENTIFIED BY 'p' PASSWORD EXPIRE INTERVAL 500 DAY PASSWORD REQUIRE CURRENT OPTIONAL;
@@ -84,9 +85,10 @@ test.each([
     await unlogged("DROP TABLE x");
 });
 
-test("names the accounts whose grants tie, and those whose passwords get a new lifetime", async () => {
+test("names the accounts whose grants tie, that are confined to some addresses, or whose passwords get a new lifetime", async () => {
     const output = succeeded(await move.cutOver());
     expect(output).toContain("`tied`@`%` have several patterns");
+    expect(output).toContain("`office`@`10.1.%` stay confined to their addresses");
     expect(output).toContain("`wide`@`%` are roles with a pattern");
     expect(output).toMatch(/`@`%`.* have passwords with a lifetime/);
 });

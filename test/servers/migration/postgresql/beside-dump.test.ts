@@ -119,6 +119,11 @@ describe("a copy with named operators, and with rights on the system's objects",
             ALTER TABLE parent ADD later text; ALTER DATABASE shop SET array_nulls = off`,
         );
         await move.run("old", "SET app.mode = 'a';\nALTER SYSTEM SET app.mode = 'b'");
+        await move.run(
+            "old",
+            `COPY (VALUES ('host all reader 127.0.0.0/8 scram-sha-256'), ('host all reader all reject'))
+                TO PROGRAM 'cat - /tmp/hba.conf >/tmp/rules && mv /tmp/rules /tmp/hba.conf'`,
+        );
         const holder = await move.connect("old", "postgres", OLD_PASSWORD);
         await holder.query("CREATE TEMPORARY TABLE scratch (id int)");
         await move.start();
@@ -153,7 +158,7 @@ describe("a copy with named operators, and with rights on the system's objects",
         );
         // The notes come with the end of the follower's first comparison.
         await soon(() => move.status()).toMatch(
-            /columns of table public.child have another order.*the rights of PUBLIC, reader to change the catalog.*default privileges gave reader.*settings app.mode do not come along/s,
+            /columns of table public.child have another order.*the rights of PUBLIC, reader to change the catalog.*default privileges gave reader.*settings app.mode do not come along.*pg_hba.conf confines reader to some addresses/s,
         );
     });
 

@@ -324,7 +324,18 @@ async function accountNotes(old: Session, application: string): Promise<Found> {
                 other.user === account.user &&
                 (other.hasGlobalRights || other.lostRoles.length > 0),
         );
+    const confined = all.filter(([name]) => !name.endsWith("@`%`"));
     return [
+        note(
+            confined,
+            ({ user }) => user === application,
+            "are confined to some addresses, but the application's user can log in from every pod: set quorum:access.namespaces to restrict that",
+        ),
+        note(
+            confined,
+            ({ user }) => !staysBehind(user, application),
+            "stay confined to their addresses: RENAME USER after the cutover if their clients get other ones",
+        ),
         note(
             all,
             ({ user }) => user === application,

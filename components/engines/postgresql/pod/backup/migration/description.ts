@@ -126,8 +126,18 @@ const WITHOUT_PATH = `SELECT DISTINCT p.oid::regprocedure::text FROM pg_proc p J
     JOIN pg_class c ON c.oid = coalesce(ev_class, CASE classid WHEN 'pg_class'::regclass THEN objid END)
     WHERE relkind IN ('i', 'm') AND lanpltrusted AND prosqlbody IS NULL AND coalesce(proconfig::text, '') !~ 'search_path=' ORDER BY 1`;
 
-const RESTRICTS_LOGINS = `SELECT EXISTS (SELECT FROM pg_hba_file_rules WHERE type <> 'local' AND database <> '{replication}'
-    AND (auth_method = 'reject' OR NOT 'all' = ANY (database) OR NOT 'all' = ANY (user_name)))`;
+/**
+ * The users that pg_hba.conf does not let into this database from every address. The first rule that matches a login decides. A regular
+ * expression begins with a slash, and a group with a plus.
+ */
+const CONFINED = `SELECT rolname::text FROM pg_roles r WHERE rolcanlogin AND oid >= 16384 AND has_database_privilege(oid, current_database(), 'CONNECT')
+    AND (SELECT auth_method <> 'reject' FROM pg_hba_file_rules WHERE error IS NULL AND type IN ('host', 'hostssl')
+        AND (auth_method = 'reject' OR address = 'all' OR netmask IN ('0.0.0.0', '::'))
+        AND EXISTS (SELECT FROM unnest(database) AS d WHERE CASE WHEN d LIKE '/%' THEN current_database() ~ substr(d, 2)
+            WHEN d = 'sameuser' THEN rolname = current_database() ELSE d IN ('all', current_database()) END)
+        AND EXISTS (SELECT FROM unnest(user_name) AS u WHERE CASE WHEN u LIKE '/%' THEN rolname ~ substr(u, 2)
+            WHEN u LIKE '+%' THEN pg_has_role(r.oid, to_regrole(quote_ident(substr(u, 2))), 'MEMBER') ELSE u IN ('all', rolname) END)
+        LIMIT 1) IS NOT TRUE ORDER BY 1`;
 
 async function notesOnData(old: Session) {
     const parameters =
@@ -160,9 +170,13 @@ async function notesOnData(old: Session) {
             (names) =>
                 `the server's settings ${names} do not come along, and are not compared: if applications need them, ALTER DATABASE ... SET them on both sides`,
         ),
-        (await mayRead("pg_hba_file_rules", "pg_hba_file_rules")) &&
-            (await old.value<boolean>(RESTRICTS_LOGINS)) &&
-            "the rules of pg_hba.conf do not come along, so every copied user can log in: REVOKE CONNECT on the old database from those that must not",
+        (await mayRead("pg_hba_file_rules", "pg_hba_file_rules"))
+            ? about(
+                  await old.column(CONFINED),
+                  (names) =>
+                      `pg_hba.conf confines ${names} to some addresses, and does not come along, so they can log in from every pod: set quorum:access.namespaces, or REVOKE CONNECT on the old database from those that must not`,
+              )
+            : "pg_hba.conf cannot be read, and does not come along, so every copied user can log in from every pod: set quorum:access.namespaces to restrict that",
         about(
             await relations(old, "relforcerowsecurity"),
             (names) =>
