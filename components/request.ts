@@ -25,7 +25,7 @@ import {
 import { acceptSpec } from "./rules/accept";
 import { acceptPlaced } from "./rules/places";
 import { checkOriginJob, checkParallel, checkPasswords, checkRights } from "./rules/reality";
-import { checkReceivers } from "./rules/users";
+import { checkBindings, checkReceivers } from "./rules/users";
 import { hasChangedPasswords } from "./objects/credentials";
 import { filesOf } from "./objects/files";
 import { readIdentity } from "./objects/identity";
@@ -77,6 +77,7 @@ export async function requestOf(asked: Asked) {
     // The first read of the state creates a provider. A saved plan must have it, so preview and update always read.
     const state = await sharedInUpdate(storedResources, storedResources);
     checkPasswords(running, spec, wording, hasChangedPasswords(state, spec, engine));
+    for (const warning of checkBindings(running, spec, state)) await pulumi.log.warn(warning);
     checkOriginJob(running, spec);
     checkParallel(running, accepted);
 

@@ -14,7 +14,7 @@ import { openings } from "./access";
 import { baselineOf } from "./baseline";
 import { planned, refusals } from "./changes";
 import { growthOf } from "./disks";
-import { dumpsOf } from "./addons/backup";
+import { dumpsOf, encryptionOf } from "./addons/backup";
 import { readersOf } from "./addons/monitoring";
 import { idleEntries, judge } from "./judge";
 import { beginningOf } from "./origin";
@@ -22,7 +22,7 @@ import { describePlaces } from "./places";
 import { PLATFORMS } from "./platforms";
 import { driftOf } from "./reality";
 import type { Compared, Finding, Side } from "./rule";
-import { firstUsers } from "./users";
+import { firstUsers, openPortOf } from "./users";
 import { zoneLossOf } from "./zones";
 
 /** Thrown if the change rules refuse an update. The message lists every refusal. */
@@ -134,11 +134,13 @@ export function remarksOn(
 const firstNews = (wanted: Compared): string[] => [
     ...zoneLossOf(wanted),
     ...experimentsOf(wanted),
+    ...openPortOf(wanted),
     ...openings(wanted),
     ...firstUsers(wanted),
     ...beginningOf(wanted),
     ...growthOf(wanted),
     ...dumpsOf(wanted).map((text) => `the add-on backup ${text}`),
+    ...encryptionOf(wanted),
     ...readersOf(wanted),
 ];
 

@@ -1,6 +1,8 @@
 // Rules for `databases`, `users`, `logicalDecoding` and `access.namespaces`: accepted values, and the effects of a change.
 
 import { ACCESS_LEVELS, OWN_PREFIX } from "../specification/rights";
+import { at } from "../specification/input";
+import { Refusal } from "../specification/refusal";
 import { type Problem, SpecError } from "../specification/problems";
 import type { CompleteSpec } from "../specification/spec";
 import type { Wording } from "../specification/wording";
@@ -15,6 +17,7 @@ import {
 } from "../plan/users";
 import { type Engine, KINE_DATABASE, type ReservedNames } from "../engines/engine";
 import type { Running } from "../running/running";
+import type { StoredResource } from "../running/state";
 import { ADMIN_DATABASE } from "./addons/pooler";
 import { announced, type Finding, type Rule, type RulesOf, same } from "./rule";
 
@@ -41,7 +44,7 @@ function nameProblems(path: string, name: string, engine: Engine): Problem[] {
         : [{ path: `${path}.${name}`, value: name, reason: `${reason}: choose another name` }];
 }
 
-/** The most databases that a message names. */
+/** The most databases or Secrets that a message names. */
 const MAX_NAMED = 10;
 
 function unknownDatabase(path: string, name: string, known: ReadonlySet<string>): Problem[] {
@@ -160,13 +163,43 @@ export function checkReceivers(running: Running | undefined, spec: CompleteSpec,
             const reason =
                 refusal === "no namespace"
                     ? `does not exist. Create it (kubectl create namespace ${namespace}), or take it out. If the same program creates it, add it to dependsOn`
-                    : `does not accept a Secret from this login (${refusal!}). Ask for the right to manage Secrets there, or take it out`;
+                    : refusal?.includes("being terminated")
+                      ? "is being deleted. Create it again when it is gone, or take it out"
+                      : `does not accept a Secret from this login (${refusal!}). Ask for the right to manage Secrets there, or take it out`;
             return refusal === undefined
                 ? []
                 : [{ path: `users.${user.name}.namespaces`, value: namespace, reason }];
         }),
     );
     if (problems.length > 0) throw new SpecError(problems, wording);
+}
+
+/**
+ * Returns a warning if somebody has deleted a Secret for applications. Pulumi cannot change such a Secret until a refresh.
+ *
+ * @throws Refusal in a rotation, which would fail after the passwords have changed.
+ */
+export function checkBindings(
+    running: Running | undefined,
+    { name, credentials }: CompleteSpec,
+    state: readonly StoredResource[],
+): string[] {
+    const missing = new Set(running?.missingBindings);
+    const lost = state
+        .filter(({ type }) => type === "kubernetes:core/v1:Secret")
+        .map(({ outputs }) =>
+            ["namespace", "name"].map((key) => at(outputs, ["metadata", key])).join("/"),
+        )
+        .filter((secret) => missing.has(secret));
+    if (lost.length === 0) return [];
+    const more = lost.length > MAX_NAMED ? ` and ${lost.length - MAX_NAMED} more` : "";
+    const what = `${name}: these Secrets were deleted: ${list(lost.slice(0, MAX_NAMED))}${more}.`;
+    const remedy = "Run pulumi refresh; the next update creates them again.";
+    const rotated = at(running!.reached?.specification, ["credentials", "rotate"]);
+    if (!running!.reached || rotated === credentials?.rotate) return [`${what} ${remedy}`];
+    throw new Refusal(
+        `${what} They could not get the new passwords, so none was changed. ${remedy}`,
+    );
 }
 
 /** What a user may do, as a list for people. */
@@ -296,7 +329,7 @@ const walLevelRule = announced("logicalDecoding", (old, { logicalDecoding }) =>
           : "wal_level stays logical, and no server is restarted.",
 );
 
-/** PgBouncer reads its users and databases only when it starts. */
+/** The pooler's pods depend on the names of the users and databases. */
 const poolerRule: Rule = (old, wanted) => {
     const served = (spec: CompleteSpec) => [
         usersOf(spec).map(({ name }) => name),
@@ -320,6 +353,14 @@ const namespacesRule: Rule = (old, wanted) => {
         ? []
         : [{ severity: "announced", path: "access.namespaces", old: before, new: after, reason }];
 };
+
+/** What preview says about a new cluster that every pod can reach. */
+export const openPortOf = ({ access }: CompleteSpec): string[] =>
+    access.namespaces
+        ? []
+        : [
+              "every pod of the Kubernetes cluster may connect, with TLS and a password. To let only some namespaces in: quorum:access.namespaces.",
+          ];
 
 /** What preview says about the users of a new cluster. */
 export const firstUsers = (spec: CompleteSpec): string[] =>

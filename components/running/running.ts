@@ -36,6 +36,7 @@ import { backupNames, followerStatus } from "../pod/backup/task";
 import { Refused } from "../pod/log";
 import type { Reached } from "../pod/reached";
 import { type ClusterRecord, recordOf } from "../pod/record";
+import { missingBindings } from "./bindings";
 import { type ClientSettings, connect, reasonOf, unlessRefused } from "./client";
 import { type Consent, readConsent } from "./consent";
 import { type Inventory, readInventory, readKinds } from "./inventory";
@@ -88,6 +89,8 @@ export interface Running {
     readonly consents?: Readonly<Record<string, Consent>>;
     /** Namespace that is to get a user's Secret -> why Kubernetes would refuse that: `no namespace`, or its own words. */
     readonly refusedSecrets?: Readonly<Record<string, string>>;
+    /** `NAMESPACE/NAME` of the Secrets for applications that do not exist. Only read with `users` or `credentials`. */
+    readonly missingBindings?: readonly string[];
     /** Whether the login may create an admission policy. Default: false. */
     readonly takesPolicies?: boolean;
     /**
@@ -235,10 +238,21 @@ async function readRunning(
     const consents = answers.length > 0 && { consents: Object.fromEntries(answers) };
     const identity = (identifyingNamespace(spec) === namespace ? home : system)?.metadata?.uid;
     const refused = spec.users && { refusedSecrets: await refusedSecrets(config, spec) };
+    const bindings = (spec.users ?? spec.credentials) && {
+        missingBindings: await missingBindings(config, spec),
+    };
     const monitoring = spec.monitoring && {
         monitoringKinds: await readKinds(config, prometheusOf(spec.monitoring).group),
     };
-    const common = { identity, takesPolicies, inventory, ...consents, ...refused, ...monitoring };
+    const common = {
+        identity,
+        takesPolicies,
+        inventory,
+        ...consents,
+        ...refused,
+        ...bindings,
+        ...monitoring,
+    };
     if (home === undefined) {
         const rights = await missingRights(config, spec);
         return { members: [], claims: [], jobs: [], missingRights: rights, ...common };

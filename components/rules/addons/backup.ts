@@ -8,6 +8,7 @@ import type { CompleteSpec } from "../../specification/spec";
 import { periodOf } from "../../plan/backup";
 import { engineOf } from "../../engines";
 import { quorumCommand } from "../../plan/commands";
+import { ENCRYPTION_KEY } from "../../pod/backup/store";
 import { urlOf } from "../../pod/backup/task";
 import { DAY, formatDuration, now, SECOND } from "../../pod/backup/time";
 import type { Engine } from "../../engines/engine";
@@ -88,15 +89,31 @@ export function dumpsOf({ engine, backup, name }: CompleteSpec): string[] {
     return [dumps.isDirect ? `${text} ${SHARED_KEYS}` : text];
 }
 
+/** What preview says about a new archive. It does not read the store's Secret, so it cannot tell whether that has a key. */
+export function encryptionOf({ engine, backup }: CompleteSpec): string[] {
+    if (!backup) return [];
+    const { secret } = backup.store;
+    const clear =
+        "Quorum stores the archive unencrypted, so whoever can read the bucket has all data";
+    if (engineOf(engine).backup?.dumps?.isDirect) return [`${clear}.`];
+    return [
+        secret === undefined
+            ? `${clear}. To encrypt it, name a Secret with ${ENCRYPTION_KEY} in quorum:backup.store.secret before the first backup.`
+            : `unless Secret ${secret} has ${ENCRYPTION_KEY} before the first backup, ${clear}.`,
+    ];
+}
+
 const storeRule = announced("backup.store", ({ backup: before, name }, wanted) => {
     const after = wanted.backup;
     if (!after) return undefined;
     const url = urlOf(after.store, name);
     if (!before) {
         const [dumps] = dumpsOf(wanted);
-        return dumps === undefined
-            ? `the log is archived in ${url} from now on, and the update waits for the first base backup. No member restarts.`
-            : `the add-on ${dumps} The update waits for the first dump. No member restarts.`;
+        const begins =
+            dumps === undefined
+                ? `the log is archived in ${url} from now on, and the update waits for the first base backup.`
+                : `the add-on ${dumps} The update waits for the first dump.`;
+        return `${begins} No member restarts. ${encryptionOf(wanted)[0]!.replace(/^unless/, "Unless")}`;
     }
     return url === urlOf(before.store, name) && after.store.endpoint === before.store.endpoint
         ? undefined

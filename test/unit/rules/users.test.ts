@@ -8,7 +8,7 @@ import { mainDatabase } from "../../../components/plan/users.js";
 import { acceptSpec } from "../../../components/rules/accept.js";
 import { findChanges } from "../../../components/rules/changes.js";
 import { withOriginalDefaults } from "../../../components/rules/kept-defaults.js";
-import { checkReceivers } from "../../../components/rules/users.js";
+import { checkBindings, checkReceivers } from "../../../components/rules/users.js";
 import { type ClusterSpecInput, specSchema } from "../../../components/specification/spec.js";
 import { inConfiguration } from "../../../components/specification/wording.js";
 import { refusalLines } from "../refused.js";
@@ -95,6 +95,26 @@ describe("a specification is refused", () => {
             /2 problems[^]*"closed": does not accept a Secret from this login \(forbidden\)[^]*kubectl create namespace gone/,
         );
     });
+});
+
+test("a deleted Secret refuses a rotation until a refresh, and is a warning otherwise", () => {
+    const spec = specOf({
+        users: { bi: { ...READER, namespaces: ["bi"] } },
+        credentials: { rotate: 2 },
+    });
+    const metadata = { namespace: "bi", name: "orders-user-bi" };
+    const state = [{ urn: "", type: "kubernetes:core/v1:Secret", outputs: { metadata } }];
+    const after = (rotate: number) => ({
+        ...{ members: [], claims: [], jobs: [], missingBindings: ["bi/orders-user-bi"] },
+        reached: { specification: { credentials: { rotate } } } as never,
+    });
+    expect(() => checkBindings(after(1), spec, state)).toThrow(
+        "orders: these Secrets were deleted: bi/orders-user-bi. They could not get the new passwords, so none was changed. Run pulumi refresh;",
+    );
+    expect(checkBindings(after(2), spec, state)).toEqual([
+        expect.stringContaining("Run pulumi refresh;"),
+    ]);
+    expect(checkBindings(after(1), spec, [])).toEqual([]);
 });
 
 test.each<[string, object, object, string[]]>([
