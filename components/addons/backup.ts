@@ -4,6 +4,7 @@
 import * as k8s from "@pulumi/kubernetes";
 import * as pulumi from "@pulumi/pulumi";
 import { periodsOf, storeOf } from "../plan/backup";
+import { objectNames } from "../plan/names";
 import { backupNames, type Reference, urlOf } from "../pod/backup/task";
 import type { AccessRule } from "../engines/engine";
 import { registerAccount } from "../objects/account";
@@ -21,6 +22,7 @@ import {
     clientAccess,
     type ArchivePods,
     LONGEST_SECONDS,
+    reading,
     registerSecretAccess,
 } from "./archive-pod";
 import type { AddOnArgs } from "./instances";
@@ -110,6 +112,8 @@ function registerPods(cluster: Cluster, { database, record }: Omit<AddOnArgs, "c
     const account = registerAccount(cluster, metadata, [
         ...clientAccess(spec),
         status.access,
+        // A base backup takes no member that already gives a copy.
+        reading("configmaps", [objectNames(spec).reports]),
         {
             apiGroup: "apps",
             resource: "deployments/scale",
