@@ -39,6 +39,7 @@ import { registerProbe } from "./objects/probe";
 import { readmeOf } from "./objects/readme";
 import { registerReached } from "./objects/record";
 import { type Place, placeOf } from "./objects/remote";
+import { registerResult } from "./objects/result";
 import { registerRotation } from "./objects/rotation";
 import { lookForStrays } from "./objects/strays";
 import { registerUsers } from "./objects/users";
@@ -193,6 +194,7 @@ function registerResources(
             asked: input,
             specification: spec,
             holder: request.holder.id,
+            update: base.update,
         },
         reachedHooks(cluster, guard, listed, membership.job),
     );
@@ -204,10 +206,14 @@ function registerResources(
                 ...addOnArgs,
                 database: withUsers,
                 logins,
-                rotated: rotation?.passwords,
             }),
         ]),
     );
+    registerResult(afterBase.after(withUsers), {
+        running,
+        jobs: [users?.job, rotation?.job, logins?.job, major?.afterwards].filter((each) => !!each),
+        pooler: addons.pooler?.write,
+    });
 
     // These outputs wait for the members and the jobs. So the database answers at every address that a stack prints.
     const parts = [

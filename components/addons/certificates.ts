@@ -1,10 +1,12 @@
 // The certificates of an add-on: a CA, the server's certificate, and one for clients if they must show one. A job creates missing ones.
 
 import * as k8s from "@pulumi/kubernetes";
+import { addOnCertificates } from "../plan/names";
 import type { WantedCertificate } from "../pod/plans";
 import { certifying, LOOPBACK } from "../engines/certificates";
 import { registerAccount } from "../objects/account";
 import { registerSecrets, WEEKLY } from "../objects/certificates";
+import { uidOf } from "../objects/identity";
 import { type Job, registerCronJob, registerJob } from "../objects/job";
 import type { ClusterAddOn } from "./instances";
 
@@ -24,10 +26,10 @@ export interface ServerCertificates {
 }
 
 /** Name of the Secret with ca.crt, server.crt and server.key, and client.crt and client.key if clients show a certificate. */
-export const certificatesOf = ({ name }: Pick<ClusterAddOn, "name">): string =>
-    `${name}-certificates`;
+export const certificatesOf = ({ cluster, kind }: ClusterAddOn): string =>
+    addOnCertificates(cluster.spec, kind);
 
-/** Registers the Secret with the certificates, the Secret with the CA's key, and the job that creates what is missing in them. */
+/** Registers the Secret with the certificates, the Secret with the CA's key, the ConfigMap with the CA's certificate, and the job that creates what is missing in them. */
 export function registerServerCertificates(
     addOn: ClusterAddOn,
     { services, serviceNames, days, clients, reloaded }: ServerCertificates,
@@ -49,7 +51,12 @@ export function registerServerCertificates(
         subject: { organization: "quorum", commonName: `${subject}-client` },
         usages: ["client"],
     };
-    const ready = cluster.after([...secrets.resources, ...services]);
+    const shown = new k8s.core.v1.ConfigMap(
+        cluster.named(name),
+        { metadata },
+        { ...cluster.options, ignoreChanges: ["data"] },
+    );
+    const ready = cluster.after([...secrets.resources, shown, ...services]);
     const job: Job = {
         name,
         component: `${kind}-certificates`,
@@ -64,10 +71,13 @@ export function registerServerCertificates(
                 certificates: clients ? [server, client] : [server],
             }),
         ],
-        env: secrets.env,
+        env: { ...secrets.env, SHOWN_UID: uidOf(shown) },
         seconds: SECONDS,
         retries: 2,
-        account: registerAccount(cluster, metadata, [secrets.access]),
+        account: registerAccount(cluster, metadata, [
+            secrets.access,
+            { apiGroup: "", resource: "configmaps", names: [name], verbs: ["patch"] },
+        ]),
     };
     if (reloaded) {
         registerCronJob(ready, job, WEEKLY);

@@ -6,6 +6,7 @@ import type { AddonName } from "../specification/spec";
 import { HOST_LABEL, ZONE_LABEL } from "../plan/names";
 import type { Connection } from "../running/connection";
 import { hashOf } from "../engines/bundle";
+import type { Account } from "../objects/account";
 import type { Cluster } from "../objects/cluster";
 import type { Logins } from "../objects/users";
 import {
@@ -28,8 +29,6 @@ export interface AddOnArgs {
     readonly database: readonly pulumi.Resource[];
     /** Left out if the cluster has no users beside the application's. */
     readonly logins?: Logins | undefined;
-    /** The cluster's own passwords after `credentials.rotate`. Left out without that key. */
-    readonly rotated?: pulumi.Output<readonly string[]> | undefined;
     /** The UID of the cluster record. */
     readonly record: pulumi.Output<string>;
     /** How the program reads the log of a job, to show its progress. */
@@ -132,6 +131,8 @@ export interface Instances {
     readonly labels?: Record<string, string>;
     /** Annotations of the pod. Another value restarts the instances. */
     readonly annotations: Annotations;
+    /** Default: the instances have no access to the API server. */
+    readonly account?: Account;
     readonly initContainers?: k8s.types.input.core.v1.Container[];
     readonly containers: k8s.types.input.core.v1.Container[];
     readonly volumes: k8s.types.input.core.v1.Volume[];
@@ -145,7 +146,7 @@ export function registerInstances(
 ): k8s.apps.v1.Deployment {
     const { cluster, kind, name } = addOn;
     const { spec } = cluster;
-    const { replicas, graceSeconds, initContainers, containers, volumes } = instances;
+    const { replicas, graceSeconds, account, initContainers, containers, volumes } = instances;
     const metadata = cluster.metadata(name, kind);
     const selector = { matchLabels: { ...selectorOf(addOn), ...instances.labels } };
     const spread = { maxSkew: 1, labelSelector: selector, matchLabelKeys: ["pod-template-hash"] };
@@ -177,6 +178,7 @@ export function registerInstances(
                         instances.annotations,
                     ),
                     spec: {
+                        ...(account && { serviceAccountName: account.name }),
                         automountServiceAccountToken: false,
                         enableServiceLinks: false,
                         terminationGracePeriodSeconds: graceSeconds,
@@ -201,7 +203,7 @@ export function registerInstances(
         },
         {
             parent: cluster.parent,
-            dependsOn: [...instances.after],
+            dependsOn: [...instances.after, ...(account?.dependencies ?? [])],
             ...waiting(rolloutSeconds(spec)),
         },
     );

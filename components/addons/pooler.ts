@@ -1,26 +1,24 @@
 // The add-on pooler: PgBouncer in front of PostgreSQL. Clients keep their connections when the primary changes. Agents and jobs pause
 // PgBouncer before a planned switchover (engines/postgresql/pod/pooler.ts), and the new primary resumes it.
 
-import * as k8s from "@pulumi/kubernetes";
+import type * as k8s from "@pulumi/kubernetes";
 import * as pulumi from "@pulumi/pulumi";
 import type { ClusterSpec } from "../specification/spec";
 import { addOnServices, objectNames, serviceAddress } from "../plan/names";
-import { PATHS } from "../pod/paths";
 import { running } from "../engines/containers";
 import type { ContainerPlan } from "../engines/engine";
 import { resources } from "../engines/requests";
 import { clusterEnvironment } from "../engines/shared";
-import { databaseNames } from "../plan/users";
+import { databaseNames, usersOf } from "../plan/users";
+import { registerAccount } from "../objects/account";
 import type { Cluster } from "../objects/cluster";
+import { planHash } from "../objects/files";
 import { podsOfClients } from "../objects/network-policy";
 import { container, RESTRICTED, volumes } from "../objects/pod";
-import type { Logins } from "../objects/users";
 import { certificatesOf, certificatesVolume, registerServerCertificates } from "./certificates";
 import {
     type AddOnArgs,
     addOnOf,
-    type ClusterAddOn,
-    followingPasswords,
     openPorts,
     reachable,
     registerBudget,
@@ -43,6 +41,8 @@ const PROCESSES = [
 const REQUESTS = { cpu: "50m", memory: "64Mi" };
 /** Memory limit of each process. It is enough for a thousand TLS clients and their prepared statements. */
 const MEMORY_LIMIT = "256Mi";
+/** As for a member's agent. */
+const FOLLOWING = { cpu: "10m", memory: "96Mi" };
 const MAX_CLIENTS = 1000;
 /** A connection ends if its peer has taken no data for this time. Patroni needs about as long to replace a lost primary. */
 const SILENCE_SECONDS = 30;
@@ -91,7 +91,7 @@ export class Pooler extends pulumi.ComponentResource {
     }
 }
 
-function registerPooler(cluster: Cluster, { database, logins, rotated }: AddOnArgs): PoolerOutput {
+function registerPooler(cluster: Cluster, { database }: AddOnArgs): PoolerOutput {
     const pooler = addOnOf(cluster, "pooler");
     const { spec } = cluster;
     const names = addOnServices(spec).pooler;
@@ -120,38 +120,37 @@ function registerPooler(cluster: Cluster, { database, logins, rotated }: AddOnAr
     registerBudget(pooler);
     const files = `${pooler.name}-configuration`;
     const configuration = registerConfigMap(pooler, files, configurationOf(cluster));
-    const passwords = logins && registerPasswords(pooler, logins, database);
-    const users: ContainerPlan = {
-        name: "users",
-        ...running(cluster.facts, "agent", "pooler-users", USERS),
-        env: clusterEnvironment(cluster.facts),
-        credentials: true,
-        secrets: logins && { [PATHS.userPasswords]: passwordsOf(pooler) },
-        scratch: { [SCRATCH]: PRIVATE },
-    };
+    const [first, following] = [
+        usersContainer(cluster, "users"),
+        usersContainer(cluster, "follow"),
+    ];
+    const own = objectNames(spec);
     const deployment = registerInstances(pooler, {
         replicas: spec.pooler!.replicas,
         graceSeconds: GRACE_SECONDS,
         annotations: {
             "quorum.dev/checksum": configuration.checksum,
-            // An instance that began during a failed update has other passwords, also if the next update returns to the previous ones.
-            ...((rotated ?? logins) && followingPasswords({ rotated, users: logins?.uid })),
+            // PgBouncer keeps the clients of a user that its list has lost. They would get the rights of the next user with that name.
+            "quorum.dev/users": planHash(usersOf(spec).map(({ name }) => name)),
         },
-        initContainers: [container(cluster, users)],
+        account: registerAccount(cluster, cluster.metadata(pooler.name, pooler.kind), [
+            {
+                apiGroup: "",
+                resource: "secrets",
+                names: [own.credentials, own.users],
+                verbs: ["get"],
+            },
+            { apiGroup: "", resource: "configmaps", names: [own.certificates], verbs: ["get"] },
+        ]),
+        initContainers: [first, following].map((plan) => container(cluster, plan)),
         containers: PROCESSES.map((process) => processContainer(spec, process)),
         volumes: [
-            ...volumes(cluster, [users]),
+            ...volumes(cluster, [first, following]),
             { name: "pooler", configMap: { name: files } },
             certificatesVolume(pooler),
-            { name: "database", configMap: { name: objectNames(spec).certificates } },
+            { name: "database", configMap: { name: own.certificates } },
         ],
-        after: [
-            ...database,
-            each,
-            configuration.resource,
-            certificates,
-            ...(passwords ? [passwords] : []),
-        ],
+        after: [...database, each, configuration.resource, certificates],
     });
     const settled = (value: string): pulumi.Output<string> => deployment.id.apply(() => value);
     const endpoint = (service: string) => settled(`${serviceAddress(spec, service)}:${PORT}`);
@@ -162,25 +161,19 @@ function registerPooler(cluster: Cluster, { database, logins, rotated }: AddOnAr
     };
 }
 
-const passwordsOf = ({ name }: ClusterAddOn): string => `${name}-logins`;
-
-/**
- * Registers the Secret from which an instance takes the users' passwords. It cannot be the immutable one of the users' job: a kubelet keeps
- * its copy of an immutable Secret while any pod of its node mounts that name, so a new instance beside an old one would get the old passwords.
- */
-function registerPasswords(
-    pooler: ClusterAddOn,
-    { passwords }: Logins,
-    database: readonly pulumi.Resource[],
-): k8s.core.v1.Secret {
-    const { named, metadata, parent } = pooler.cluster;
-    const name = passwordsOf(pooler);
-    return new k8s.core.v1.Secret(
-        named(name),
-        { metadata: metadata(name, pooler.kind), type: "Opaque", stringData: passwords },
-        { parent, dependsOn: [...database], deleteBeforeReplace: true },
-    );
-}
+/** The container that writes PgBouncer's list of users, or the one that keeps it current. Only these two have the pod's token. */
+export const usersContainer = (
+    { facts }: Pick<Cluster, "facts">,
+    name: "users" | "follow",
+): ContainerPlan => ({
+    name,
+    ...running(facts, "jobs", `pooler-${name}`, USERS),
+    isSidecar: name === "follow",
+    env: clusterEnvironment(facts),
+    api: true,
+    scratch: { [SCRATCH]: PRIVATE },
+    resources: FOLLOWING,
+});
 
 const fileOf = (process: string): string => `${process}.ini`;
 

@@ -109,6 +109,7 @@ export type JobName =
     | "rotation"
     | "users"
     | "user-passwords"
+    | "result"
     | "kine"
     | "probe";
 

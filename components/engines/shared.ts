@@ -1,7 +1,7 @@
 // Parts that several engines share: the environment of pods, and access to the API server.
 
 import type { JobFacts, PodFacts } from "../plan/facts";
-import { MAX_SIZE_ANNOTATION, objectNames, podOf } from "../plan/names";
+import { addOnCertificates, MAX_SIZE_ANNOTATION, objectNames, podOf } from "../plan/names";
 import type { Member } from "../plan/topology";
 import type { AccessRule, Condition, Engine } from "./engine";
 
@@ -22,6 +22,15 @@ export const recordAccess = (facts: PodFacts): AccessRule => ({
     verbs: ["get", "patch"],
 });
 
+/** The right to read the CA by which pods verify the pooler. It does not depend on the add-on, so that adding it changes no member. */
+export const poolerAccess = ({ isPooled }: Engine, { spec }: PodFacts): AccessRule[] =>
+    (isPooled ? [addOnCertificates(spec, "pooler")] : []).map((name) => ({
+        apiGroup: "",
+        resource: "configmaps",
+        names: [name],
+        verbs: ["get"],
+    }));
+
 /** A member's rights in the Kubernetes cluster that has the record. Members in other clusters get only these there. */
 export const homeAccess = (engine: Engine, facts: PodFacts): AccessRule[] => [
     recordAccess(facts),
@@ -32,6 +41,7 @@ export const homeAccess = (engine: Engine, facts: PodFacts): AccessRule[] => [
         verbs: ["get", "patch"],
         only: [onlyReports(objectNames(facts.spec).reports)],
     },
+    ...poolerAccess(engine, facts),
     ...(engine.homeAccess?.(facts) ?? []),
 ];
 

@@ -11,7 +11,7 @@ import { MAIN_ROLE } from "../plan/topology";
 import type { MembershipPlan } from "../pod/plans";
 import { jobContainers } from "../engines/containers";
 import type { AccessRule, Condition } from "../engines/engine";
-import { recordAccess } from "../engines/shared";
+import { poolerAccess, recordAccess } from "../engines/shared";
 import { type ProgressArgs, progressHooks } from "../running/progress";
 import type { Running } from "../running/running";
 import { carriedOver, forgottenBy, repairsOf } from "../rules/reality";
@@ -104,6 +104,7 @@ export function retiringAccess({ facts }: Definition): AccessRule[] {
 export const membershipAccess = (cluster: Definition): AccessRule[] => [
     recordAccess(cluster.facts),
     ...(cluster.engine.jobAccess?.(cluster.facts) ?? []),
+    ...poolerAccess(cluster.engine, cluster.facts),
     ...retiringAccess(cluster),
 ];
 

@@ -12,7 +12,7 @@ import { unknownText } from "../running/update";
 import { registerAccount } from "./account";
 import type { Cluster } from "./cluster";
 import { contentOf } from "./credentials";
-import { keysOf, rotatedBy } from "./credentials-volume";
+import { rotatedBy } from "./credentials-volume";
 import { idAfter } from "./identity";
 import { ofUpdate, registerJob } from "./job";
 
@@ -32,8 +32,7 @@ class Rotation extends pulumi.ComponentResource {
     /** The content of the Secret after the job; a secret. */
     public readonly values: pulumi.Output<Record<string, string>>;
 
-    /** Only the passwords in it, in a fixed order; a secret. */
-    public readonly passwords: pulumi.Output<readonly string[]>;
+    public readonly job: k8s.batch.v1.Job;
 
     public constructor(
         database: Cluster,
@@ -51,7 +50,7 @@ class Rotation extends pulumi.ComponentResource {
             number: `${number}`,
             lengths: Object.fromEntries(rotatedBy(engine).map(({ key, length }) => [key, length])),
         };
-        const job = registerJob(cluster, {
+        this.job = registerJob(cluster, {
             name,
             component,
             containers: jobContainers(engine, facts, component, part.job(facts), plan),
@@ -69,14 +68,13 @@ class Rotation extends pulumi.ComponentResource {
                 { ...recordAccess(facts), verbs: ["get"] },
             ]),
         });
-        const id = idAfter(job, { namespace: spec.namespace, name: credentials });
+        const id = idAfter(this.job, { namespace: spec.namespace, name: credentials });
         const secret = k8s.core.v1.Secret.get(
             named(`${credentials}-rotated`),
             isSecretNew && pulumi.runtime.isDryRun() ? id.apply(unknownText) : id,
             { parent: this },
         );
         this.values = contentOf(secret);
-        this.passwords = this.values.apply((values) => keysOf(engine).map((key) => values[key]!));
         this.registerOutputs();
     }
 }

@@ -11,7 +11,6 @@ import { recordAccess } from "../engines/shared";
 import { usersContainers } from "../engines/users";
 import { progressHooks } from "../running/progress";
 import type { Running } from "../running/running";
-import { unknownText, valueIfKnown } from "../running/update";
 import { type Account, registerAccount } from "./account";
 import { bindingAfter, bindingOf, type BindingOutputs, registerBinding } from "./binding";
 import type { Cluster } from "./cluster";
@@ -67,15 +66,15 @@ export const registerUsers = (database: Cluster, args: UsersArgs): Users | undef
 
 /** The users' passwords, once the database has them. */
 export interface Logins {
-    /** User -> its binding. The outputs are known once the user has logged in. */
+    /** User -> its binding. The outputs are known once the user has its password. */
     readonly bindings: Readonly<Record<string, BindingOutputs>>;
     /**
      * User -> its password. Unlike the bindings, these outputs depend on no Secret. Before Pulumi replaces a Secret, it deletes each
      * Deployment whose pods have an output of that Secret.
      */
     readonly passwords: Readonly<Record<string, pulumi.Output<string>>>;
-    /** The UID of the Secret with these passwords. It depends on no Secret either. */
-    readonly uid: pulumi.Output<string>;
+    /** The job that sets them. */
+    readonly job: k8s.batch.v1.Job;
     /** The job, and the Secrets of the bindings. */
     readonly resources: readonly pulumi.Resource[];
 }
@@ -137,8 +136,7 @@ export class Users extends pulumi.ComponentResource {
             resources.push(...secrets);
             return [user.name, bindingAfter(binding, secrets)] as const;
         });
-        const detached = pulumi.output(valueIfKnown(uid).then((known) => known ?? unknownText()));
-        return { bindings: Object.fromEntries(bindings), passwords, uid: detached, resources };
+        return { bindings: Object.fromEntries(bindings), passwords, job, resources };
     }
 
     private registerJob(cluster: Cluster, command: Command, env = {}): k8s.batch.v1.Job {

@@ -113,6 +113,10 @@ export const addOnServices = ({ name }: Pick<Named, "name">) => ({
     },
 });
 
+/** The name of the Secret with an add-on's certificates, and of the ConfigMap with the certificate of their CA. */
+export const addOnCertificates = ({ name }: Pick<Named, "name">, addOn: string): string =>
+    `${name}-${addOn}-certificates`;
+
 /** The beginning of the namespace of a rehearsal's copy (docs/rehearse.md). */
 export const COPY_PREFIX = "quorum-rehearsal-";
 

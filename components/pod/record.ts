@@ -187,6 +187,8 @@ const OF_ENGINES = {
     /** PostgreSQL: the major version of the data. */
     major: text("major"),
     upgrade: json<MajorUpgrade>("upgrade"),
+    /** PostgreSQL: the `attempt` of the last major upgrade after which all indexes were found valid. */
+    comparedUpgrade: text("compared-upgrade"),
     /** CockroachDB, KaiwuDB: the member on which `init` has succeeded, until the cluster is formed. */
     initialized: text("initialized"),
     /** CockroachDB, KaiwuDB: node id -> its member. */

@@ -3,6 +3,7 @@
 import { randomUUID } from "node:crypto";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import type { Engine } from "../../components/engines/engine.js";
+import { resultContainers } from "../../components/engines/result.js";
 import { objectNames } from "../../components/plan/names.js";
 import { databasesOf, usersOf } from "../../components/plan/users.js";
 import { isAllowed, logIn, type Login, runAs, type Statement } from "../harness/pods/logins.js";
@@ -33,6 +34,12 @@ export interface Dialect {
     readonly createByHand: string;
     readonly dropByHand: (user: string) => string;
     readonly dropDatabase: (name: string) => string;
+    /** The administrator's statements that keep the user `shop` from logging in, each with the one that ends this. */
+    readonly locks: readonly (readonly [lock: string, unlock: string])[];
+    /** The administrator's statement that takes the right to write in `billing` from the user `shop`, and the one that gives it back. */
+    readonly revocation: readonly [revoke: string, grant: string];
+    /** The administrator's statement that gives the application's user a password. */
+    readonly changeByHand: (password: string) => string;
     /** What the user `reports` does before it is removed, to keep its login. */
     readonly resistance?: (password: string) => Statement;
     /** Whether the previous password stays valid after a rotation. */
@@ -92,6 +99,18 @@ export class Scene {
     /** A rotation runs only the second job. */
     public rotate(): Promise<string> {
         return this.setPasswords({});
+    }
+
+    /** The last job of an update, which may fail. */
+    public async compare(change: Config = {}): Promise<string> {
+        const { engine } = this.cluster;
+        const [program] = resultContainers(
+            engine,
+            given(engine).facts(this.specOf({ ...this.config, ...change })),
+            true,
+        );
+        const plan = { ...(JSON.parse(program!.plan!) as object), timeout: 1 };
+        return (await this.scripts.run({ ...program!, plan: JSON.stringify(plan) })).output;
     }
 
     /** What a user's Secret would have. */
@@ -157,9 +176,13 @@ export class Scene {
         return succeeded(await this.job("user-passwords", this.config));
     }
 
+    private specOf(config: Config) {
+        return given(this.cluster.engine).spec(JSON.parse(JSON.stringify(config)) as object);
+    }
+
     private job(name: "users" | "user-passwords", config: Config): Promise<Ending> {
         const { engine, facts } = this.cluster;
-        const spec = given(engine).spec(JSON.parse(JSON.stringify(config)) as object);
+        const spec = this.specOf(config);
         const plan = { users: usersOf(spec), databases: databasesOf(spec) };
         return this.scripts.job(name, engine.choices.users!.job(facts), plan);
     }
@@ -180,8 +203,9 @@ export function testUsers(dialect: Dialect, more: (scene: Scene) => void): Scene
     afterAll(() => scene.bench.close());
 
     test("each user has exactly its access, to older and to newer tables", async () => {
-        expect(await scene.up(CONFIG)).toContain(
-            "done: these users have logged in: billing, migrator, reports, shop, stat_reader.",
+        await scene.up(CONFIG);
+        expect(await scene.compare()).toContain(
+            "these users log in: app, billing, migrator, reports, shop, stat_reader.",
         );
         await scene.run("shop", "app", ...dialect.create("later"));
         await scene.run("migrator", "billing", ...dialect.create("later"));
@@ -237,6 +261,56 @@ export function testUsers(dialect: Dialect, more: (scene: Scene) => void): Scene
         await scene.run("gone", "scrap", ...dialect.create("later"));
         await scene.checkAccess();
         await scene.up(CONFIG);
+    });
+
+    test.each(dialect.locks)(
+        "an update and a rotation keep an administrator's %s",
+        async (lock, unlock) => {
+            await admin(lock);
+            await scene.up();
+            await scene.rotate();
+            const previous = scene.login("shop");
+            await scene.rotate();
+            await scene.up();
+            expect(await mayLogIn(scene.login("shop"), "app")).toBe(false);
+            expect(await scene.compare()).toContain(
+                "Locked by an administrator, and left so: shop.",
+            );
+            await admin(unlock);
+            expect(await mayLogIn(scene.login("shop"), "app")).toBe(true);
+            expect(await mayLogIn(previous, "app")).toBe(dialect.keepsPrevious);
+        },
+    );
+
+    test("a right that an administrator has revoked stays so, and a change that would grant it again is refused", async () => {
+        const [revoke, grant] = dialect.revocation;
+        const writes = () => isAllowed(scene.run("shop", "billing", ...dialect.write("later")));
+        await admin(revoke);
+        expect(await scene.up()).toContain(
+            "An administrator has revoked rights of these, which stays so: shop.",
+        );
+        const withShop = (shop: Users[string]) => ({ users: { ...USERS, shop } });
+        expect(
+            (await scene.attempt(withShop({ ...USERS.shop, rights: ["monitor"] }))).output,
+        ).toContain("REFUSED: an administrator has revoked a right of user shop");
+        expect(await writes()).toBe(false);
+        await admin(grant);
+        expect(await scene.up()).not.toContain("has revoked");
+        // The message's other remedy.
+        await admin(revoke);
+        await scene.up(withShop({ access: { app: "owner", billing: "read" } }));
+        await scene.checkAccess();
+        await scene.up(CONFIG);
+        expect(await writes()).toBe(true);
+    });
+
+    test("an update fails while the application's password is not the one in its Secret", async () => {
+        await admin(dialect.changeByHand(BY_HAND));
+        const output = await scene.compare();
+        await admin(dialect.changeByHand(scene.cluster.password("app")));
+        expect(output).toMatch(
+            /REFUSED: .* cannot log in at \S+ with the password in their Secret: app /,
+        );
     });
 
     more(scene);

@@ -65,6 +65,10 @@ export async function makeCertificates(
     // The CA is written first, with its key and its certificate: if the job dies between the two writes, the next job finds a complete CA.
     await keyStore.write();
     await store.write();
+    // Clients read this copy, because the Secret also has the server's key.
+    await job.pod.home.patch("configmaps", store.name, {
+        data: { "ca.crt": store.file("ca.crt") },
+    });
     if (plan.ofMembers) await publish(job, store, keyStore);
     const changed = Object.keys(store.changed);
     job.log(changed.length > 0 ? `done: stored ${changed.join(" ")}` : "done: nothing was missing");
@@ -167,10 +171,9 @@ function flawOf(
     }
 }
 
-/** Shows the CA's certificate to clients, and copies the certificates into the other Kubernetes clusters. The CA's key goes nowhere. */
+/** Copies the members' certificates into the other Kubernetes clusters. The CA's key goes nowhere. */
 async function publish(job: CertificatesJob, store: Store, keyStore: Store): Promise<void> {
     const { pod, plan } = job;
-    await pod.home.patch("configmaps", store.name, { data: { "ca.crt": store.file("ca.crt") } });
     const files = [
         "ca.crt",
         ...plan.certificates.flatMap(({ file }) => [`${file}.crt`, `${file}.key`]),

@@ -7,6 +7,7 @@
 //   node jobs.js rotation        gives all accounts new passwords
 //   node jobs.js users           creates databases and users, and locks users that were removed
 //   node jobs.js user-passwords  gives these users their passwords
+//   node jobs.js result          fails if the update's result does not hold
 //   node jobs.js kine            creates Kine's database
 //   node jobs.js kine-exporter   serves the metrics of Kine's table, until it is stopped
 //   node jobs.js probe           reads and writes in the copy of a rehearsal
@@ -26,6 +27,7 @@ import { exportRevisions } from "./kine-exporter";
 import { Passwords } from "./passwords";
 import { type ProbeTask, runProbe } from "./probe";
 import { runMembership } from "./procedure";
+import { compareResult, type ResultPlan } from "./result";
 import { startJob } from "./start";
 import { runUpgradeCheck } from "./upgrade-check";
 import { givePasswords, giveRights } from "./users";
@@ -35,9 +37,10 @@ const kinePassword = ({ paths }: Pod): string =>
     keepSecret(readFileSync(`${paths.kinePassword}/password`, "utf8"));
 
 export function runJobs(jobs: Jobs): void {
-    const { membership, upgradeCheck, majorUpgrade, rotate, users, probe } = jobs;
+    const { membership, upgradeCheck, majorUpgrade, rotate, users, result, probe } = jobs;
     const { prepareKine, kineRevisions } = jobs;
     runCommand({
+        ...jobs.commands,
         membership: async (pod) => {
             const job = await startJob<MembershipPlan<never>>(pod);
             await runMembership(job, membership(job));
@@ -68,6 +71,10 @@ export function runJobs(jobs: Jobs): void {
             "user-passwords": async (pod: Pod) => {
                 const job = await startJob<UsersPlan<never>>(pod);
                 await givePasswords(job, users(job));
+            },
+            result: async (pod: Pod) => {
+                const job = await startJob<ResultPlan<never> & UsersPlan<never>>(pod);
+                await compareResult(job, users(job), result!(job));
             },
         }),
         ...(prepareKine && {

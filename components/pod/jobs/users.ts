@@ -2,6 +2,9 @@
 // nothing that a database's owner can disturb lies between a rotation and the Secrets of other users. The exception is a user that an
 // administrator has dropped: the second job sets that one up again.
 //
+// They give an account only what is new in their plan, so a lock or a REVOKE by an administrator stays. The last job of an update checks
+// their result (result.ts).
+//
 // The jobs keep no state outside of the database. A note for each account says what the account was given. So the first job finds the users
 // that it must lock also after an interruption, and in the data of a restore or of an earlier stack.
 
@@ -10,6 +13,7 @@ import { decoded } from "../kubernetes";
 import { keepSecret, messageOf, Refused } from "../log";
 import type { Account } from "../plans";
 import { union, without } from "../record";
+import type { Job } from "./job";
 import type { UsersJob, UsersVerbs } from "./verbs";
 
 /** Begins the note of an account that this job manages. Words follow: its rights, and those below. */
@@ -18,6 +22,8 @@ const MANAGED = "Managed by Quorum:";
 const UNKNOWN = "unknown";
 /** A job has locked the account. Later jobs end no session of it, because its routines run under its name for other users. */
 const LOCKED = "locked";
+/** The account may not have the rights in its note yet. */
+const GRANTING = "granting";
 /** Begins a word that says that the account's sessions must still be ended. */
 const DISCONNECT = "disconnect:";
 /** Begins a word with the UID of the cluster record for which a job has set the account's password. */
@@ -28,8 +34,6 @@ export const NOTE_OF_ANOTHER = `${MANAGED} ${UNKNOWN}`;
 
 /** How long a step may fail while a primary runs, in seconds. A failover takes less. */
 const STEP_SECONDS = 60;
-/** How long a user's login may fail, in seconds. */
-const LOGIN_SECONDS = 15;
 /** How long a member may take to get a change from the primary, in seconds. */
 const REPLICATION_SECONDS = 30;
 
@@ -43,6 +47,18 @@ const rightsOf = ({ access, rights }: Account): string[] => [
     ...rights,
 ];
 
+/** The user with only those rights that a note has too, at the same level. */
+function unchangedPart({ name, access, rights }: Account, words: readonly string[]): Account {
+    const levelIn = (database: string) =>
+        ACCESS_LEVELS.findLast((level) => words.includes(`${database}=${level}`));
+    const same = Object.entries(access).filter(([database, level]) => level === levelIn(database));
+    return {
+        name,
+        access: Object.fromEntries(same),
+        rights: rights.filter((right) => words.includes(right)),
+    };
+}
+
 const wordsIn = (note = ""): string[] | undefined =>
     note.startsWith(MANAGED) ? note.slice(MANAGED.length).split(" ").filter(Boolean) : undefined;
 
@@ -52,7 +68,7 @@ const withoutAny = (words: readonly string[], beginning: string): string[] =>
 /** The most names in one line of the log. */
 const MAX_NAMED = 20;
 
-const listOf = (names: readonly string[]): string =>
+export const listOf = (names: readonly string[]): string =>
     (names.slice(0, MAX_NAMED).join(", ") || "none") +
     (names.length > MAX_NAMED ? ` and ${names.length - MAX_NAMED} more` : "");
 
@@ -63,87 +79,90 @@ export async function giveRights(job: UsersJob, verbs: UsersVerbs): Promise<void
     const removed = without(accounts.managed, ...names);
 
     await accounts.lock([...removed, ...names.filter((name) => accounts.isForeign(name))]);
-    for (const { name } of databases) await accounts.createDatabase(name);
+    for (const { name } of databases) await accounts.createDatabase(name, users);
     await accounts.giveRights(users);
+    const remarks: string[] = [];
     for (const database of databases) {
-        const remarks = await accounts.attempt(
+        const left = await accounts.attempt(
             `database ${database.name} cannot be prepared`,
             async () => verbs.prepareDatabase?.(database),
         );
-        accounts.remarks.push(...(remarks ?? []));
+        remarks.push(...(left ?? []));
     }
-    accounts.remarks.push(...((await verbs.finish?.()) ?? []));
+    remarks.push(...((await verbs.finish?.()) ?? []));
+    const { revoked } = accounts;
+    const complete = without(names, ...revoked);
     const results = [
         names.length > 0
-            ? `these users have their rights: ${listOf(names)}`
+            ? `these users have their rights: ${listOf(complete)}`
             : "there are no further users to create",
+        ...(revoked.length > 0
+            ? [`An administrator has revoked rights of these, which stays so: ${listOf(revoked)}`]
+            : []),
         ...(removed.length > 0 ? [`These are locked: ${listOf(removed)}`] : []),
-        ...new Set(accounts.remarks),
+        ...remarks,
     ];
     job.log(`done: ${results.join(". ")}.`);
 }
 
 /**
- * Sets the passwords, and logs in with each. A user can change its own password at once. That must not keep the Secrets from the others,
- * whose previous passwords may have ended. So the job fails only if no user logs in.
+ * Sets the passwords. It does not log in: a user can change its own password at once, and that must not keep the Secrets from the others,
+ * whose previous passwords may have ended.
  */
 export async function givePasswords(job: UsersJob, verbs: UsersVerbs): Promise<void> {
-    const passwords = await readPasswords(job);
+    const names = job.plan.users.map(({ name }) => name);
+    const passwords = await readPasswords(job, names);
     const accounts = await Accounts.read(job, verbs);
-    await accounts.restore();
+    await accounts.restore(job.plan);
     await accounts.setPasswords(passwords);
-    const refused: string[] = [];
-    for (const [name, password] of Object.entries(passwords)) {
-        const logIn = () => verbs.logIn(name, password).then(() => true);
-        if (!(await job.waitUpTo(LOGIN_SECONDS, `user ${name} cannot log in`, logIn)))
-            refused.push(name);
-    }
-    const accepted = without(Object.keys(passwords), ...refused);
-    if (accepted.length === 0) {
-        throw new Refused(
-            "no user can log in with its password. Run pulumi up again when the primary accepts connections.",
-        );
-    }
-    const failed = `THESE CANNOT LOG IN, although their passwords were set: ${listOf(refused)}. The job's log says why`;
-    const results = [
-        `these users have logged in: ${listOf(accepted)}`,
-        ...(refused.length > 0 ? [failed] : []),
-        ...new Set(accounts.remarks),
-    ];
-    job.log(`done: ${results.join(". ")}.`);
+    job.log(`done: these users have their passwords: ${listOf(names)}.`);
 }
 
-/** Reads the Secret itself. A mounted copy may be out of date. */
-async function readPasswords(job: UsersJob): Promise<Record<string, string>> {
+/** Ends the sessions that earlier jobs have left. Resolves to a sentence with a remedy for each member that may still have some. */
+export async function missedMembers(job: Job, verbs: UsersVerbs): Promise<string[]> {
+    const accounts = await Accounts.read(job, verbs);
+    return accounts.disconnect(accounts.due(accounts.managed));
+}
+
+/** Reads the Secret itself, because a mounted copy may be out of date. Default: the passwords of all users that it has. */
+export async function readPasswords(
+    job: Job,
+    users?: readonly string[],
+): Promise<Record<string, string>> {
     const { home, names } = job.pod;
     const secret = await job.retry(`Secret ${names.users} cannot be read`, () =>
         home.find("secrets", names.users),
     );
     const values = secret ? decoded(secret) : {};
     await job.readRecord();
+    const missing = (what: string) =>
+        new Refused(
+            `Secret ${names.users} ${what}. Nothing was changed; pulumi up --refresh writes it again.`,
+        );
+    if (!secret) throw missing("is missing");
     const passwordOf = (user: string) => {
         const password = values[user];
         if (password) return keepSecret(password);
-        throw new Refused(
-            `Secret ${names.users} lacks the password of ${user}. Nothing was changed; pulumi up --refresh writes it again.`,
-        );
+        throw missing(`lacks the password of ${user}`);
     };
-    return Object.fromEntries(job.plan.users.map(({ name }) => [name, passwordOf(name)]));
+    return Object.fromEntries(
+        (users ?? Object.keys(values)).map((name) => [name, passwordOf(name)]),
+    );
 }
 
 /** The accounts of the database, with the words in their notes. */
 class Accounts {
-    /** Sentences for the job's last line. */
-    public readonly remarks: string[] = [];
+    /** The users that lack a right which they were given. */
+    public readonly revoked: string[] = [];
     private readonly words = new Map<string, readonly string[]>();
     private readonly existing = new Set<string>();
 
     private constructor(
-        private readonly job: UsersJob,
+        private readonly job: Job,
         private readonly verbs: UsersVerbs,
     ) {}
 
-    public static async read(job: UsersJob, verbs: UsersVerbs): Promise<Accounts> {
+    public static async read(job: Job, verbs: UsersVerbs): Promise<Accounts> {
         const accounts = new Accounts(job, verbs);
         const found = await accounts.attempt("the users cannot be listed", () => verbs.accounts());
         for (const [name, note] of found) {
@@ -172,6 +191,9 @@ class Accounts {
     public async lock(names: readonly string[]): Promise<void> {
         for (const name of names) {
             await this.job.step(`lock user ${name}`);
+            // After an interruption, the next job must not take this lock for an administrator's.
+            if (this.wordsOf(name).includes(this.ownPassword))
+                await this.store(name, [...withoutAny(this.wordsOf(name), PASSWORD), PASSWORD]);
             await this.attempt(`user ${name} cannot be locked`, () => this.verbs.lock(name));
             const words = withoutAny(this.wordsOf(name), PASSWORD);
             await this.store(
@@ -183,37 +205,66 @@ class Accounts {
         await this.disconnect(this.due(this.managed));
     }
 
-    public async createDatabase(name: string): Promise<void> {
+    /** Rights on a database can end when it is dropped. So the users that had access to a missing one get their rights again. */
+    public async createDatabase(name: string, users: readonly Account[]): Promise<void> {
+        if ((await this.hasDatabase(name)) === false) {
+            for (const user of users.map((each) => each.name)) {
+                const words = this.wordsOf(user);
+                if (words.includes(`${name}=read`))
+                    await this.store(user, union(words, [GRANTING]));
+            }
+        }
         await this.attempt(`database ${name} cannot be created`, async () =>
             this.verbs.createDatabase?.(name),
         );
     }
 
+    private hasDatabase(name: string): Promise<boolean | undefined> {
+        return this.attempt(`database ${name} cannot be created`, async () =>
+            this.verbs.hasDatabase?.(name),
+        );
+    }
+
     public async giveRights(users: readonly Account[]): Promise<void> {
-        const { job, verbs } = this;
-        for (const user of users) {
-            const { name } = user;
-            const [before, wanted] = [without(this.wordsOf(name), LOCKED), rightsOf(user)];
-            const lost = without(withoutAny(withoutAny(before, PASSWORD), DISCONNECT), ...wanted);
-            await job.step(`give user ${name} its rights`);
-            // The note has each right before the account has it, and until the account has lost it.
-            await this.store(name, union(before, wanted));
-            await this.attempt(`user ${name} cannot get its rights`, async () => {
-                if (lost.length > 0) await verbs.revoke(name);
-                await verbs.grant(user);
-            });
-            if (lost.length === 0) continue;
-            await this.store(name, union(without(before, ...lost), wanted, [DISCONNECT]));
-        }
+        for (const user of users) await this.giveRightsTo(user);
         await this.disconnect(this.due(users.map(({ name }) => name)));
+    }
+
+    private async giveRightsTo(user: Account): Promise<void> {
+        const { job, verbs } = this;
+        const { name } = user;
+        const [before, wanted] = [without(this.wordsOf(name), LOCKED), rightsOf(user)];
+        const given = without(withoutAny(withoutAny(before, PASSWORD), DISCONNECT), GRANTING);
+        const lost = without(given, ...wanted);
+        if (before.includes(this.ownPassword) && !before.includes(GRANTING)) {
+            const holds = await this.attempt(`the rights of user ${name} cannot be read`, () =>
+                verbs.holds(unchangedPart(user, given)),
+            );
+            if (!holds) this.revoked.push(name);
+            if (lost.length === 0 && without(wanted, ...given).length === 0) return;
+            if (!holds) {
+                throw new Refused(
+                    `an administrator has revoked a right of user ${name}, and a change of that user would grant it again. Its rights were not changed. ` +
+                        `Lower quorum:users.${name} to what the user may have, or grant the right again with quorum sql --admin.`,
+                );
+            }
+        }
+        await job.step(`give user ${name} its rights`);
+        // The note has each right before the account has it, and until the account has lost it.
+        await this.store(name, union(before, wanted, [GRANTING]));
+        await this.attempt(`user ${name} cannot get its rights`, async () => {
+            if (lost.length > 0) await verbs.revoke(name);
+            await verbs.grant(user);
+        });
+        const kept = without(before, ...lost, GRANTING);
+        await this.store(name, union(kept, wanted, lost.length > 0 ? [DISCONNECT] : []));
     }
 
     /**
      * Sets up the accounts that an administrator has dropped or replaced since the first job, which does not run for a rotation. They are
      * taken over like any foreign account, because a dropped user may still have sessions. Their databases may have been dropped with them.
      */
-    public async restore(): Promise<void> {
-        const { users, databases } = this.job.plan;
+    public async restore({ users, databases }: UsersJob["plan"]): Promise<void> {
         for (const { name } of users) {
             if (!this.existing.has(name)) await this.store(name, [UNKNOWN]);
         }
@@ -223,10 +274,7 @@ class Accounts {
         for (const { name } of databases) {
             if (!foreign.some(({ access }) => name in access)) continue;
             // A database that exists is left alone, because its owner could hold a lock on it.
-            const exists = await this.attempt(`database ${name} cannot be created`, async () =>
-                this.verbs.hasDatabase?.(name),
-            );
-            if (!exists) await this.createDatabase(name);
+            if (!(await this.hasDatabase(name))) await this.createDatabase(name, users);
         }
         await this.giveRights(foreign);
     }
@@ -273,35 +321,43 @@ class Accounts {
     /**
      * Ends sessions on every member, because a session can keep what its user has lost. A replica must have the change before that, or
      * the user could connect again. It has the change when it shows a note that was written afterwards.
+     *
+     * A member that is down must not keep a user from being locked. So this resolves to a sentence for each member that it has missed, and
+     * the word stays in the notes for the next job.
      */
-    private async disconnect(names: readonly string[]): Promise<void> {
+    public async disconnect(names: readonly string[]): Promise<string[]> {
         const { job, verbs } = this;
-        if (names.length === 0) return;
+        if (names.length === 0) return [];
         const word = `${DISCONNECT}${crypto.randomUUID().slice(0, 8)}`;
         const others = (name: string) => withoutAny(this.wordsOf(name), DISCONNECT);
         for (const name of names) await this.store(name, [...others(name), word]);
         const missed: string[] = [];
         for (const member of job.record.members) {
             const what = `the sessions of ${listOf(names)} on ${member} cannot be ended`;
+            let cause = "it lags behind the primary";
             const isDone = await job.waitUpTo(REPLICATION_SECONDS, what, async () => {
-                const found = await verbs.accounts(member);
-                if (!names.every((name) => wordsIn(found.get(name))?.includes(word))) return false;
-                for (const name of names) await verbs.disconnect(name, member);
-                return true;
+                try {
+                    const found = await verbs.accounts(member);
+                    if (!names.every((name) => wordsIn(found.get(name))?.includes(word)))
+                        return false;
+                    for (const name of names) await verbs.disconnect(name, member);
+                    return true;
+                } catch (error) {
+                    cause = messageOf(error);
+                    throw error;
+                }
             });
-            if (!isDone) missed.push(member);
-        }
-        // A member that is down must not keep a user from being locked. The word stays, so the next job tries again.
-        for (const member of missed) {
-            this.remarks.push(
-                `${member} is down, lags or cannot list its sessions, so it may still serve ${listOf(names)} as before: restart it if it runs`,
+            if (isDone) continue;
+            missed.push(
+                `${member} may still serve ${listOf(names)} as before (${cause}). Restart that member, or wait until it is back`,
             );
         }
         if (missed.length === 0) for (const name of names) await this.store(name, others(name));
+        return missed;
     }
 
     /** Those whose sessions must still be ended. */
-    private due(names: readonly string[]): string[] {
+    public due(names: readonly string[]): string[] {
         return names.filter((name) =>
             this.wordsOf(name).some((word) => word.startsWith(DISCONNECT)),
         );

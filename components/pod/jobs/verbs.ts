@@ -17,12 +17,14 @@ import type { Job } from "./job";
 import type { Revisions } from "./kine-exporter";
 import type { Passwords } from "./passwords";
 import type { ProbeVerbs } from "./probe";
+import type { ResultPlan } from "./result";
 
 export type MembershipJob<Own = unknown> = Job<MembershipPlan<Own>>;
 export type UpgradeCheckJob<Own = unknown> = Job<UpgradeCheckPlan<Own>>;
 export type MajorUpgradeJob = Job<MajorUpgradePlan>;
 export type RotationJob<Own = unknown> = Job<RotationPlan<Own>>;
 export type UsersJob<Own = unknown> = Job<UsersPlan<Own>>;
+export type ResultJob<Settings = unknown> = Job<ResultPlan<Settings>>;
 export type KineJob<Own = unknown> = Job<KinePlan<Own>>;
 
 /** A cluster that was formed or found. */
@@ -102,7 +104,10 @@ export interface MajorUpgradeVerbs {
 export interface NewPassword {
     readonly user: string;
     readonly password: string;
-    /** Whether an engine that can have two passwords also keeps the one that applications still use. */
+    /**
+     * Whether the account has a password of this cluster. An engine that can have two then keeps that one, and every restriction of the
+     * account is an administrator's and stays. Otherwise the account is unlocked.
+     */
     readonly keepsPrevious: boolean;
 }
 
@@ -123,9 +128,13 @@ export interface UsersVerbs {
     revoke(user: string): Promise<void>;
     /** Adds the rights that the user lacks. */
     grant(user: Account): Promise<void>;
-    /** Ends the user's sessions on a member. */
+    /** Whether the user has all of these rights. An administrator may have revoked some. */
+    holds(user: Account): Promise<boolean>;
+    /** Whether an administrator has locked or dropped the account, or has restricted its logins. */
+    isShutOut(user: string): Promise<boolean>;
+    /** Ends the user's sessions on a member. Rejects while one of them still runs. */
     disconnect(user: string, member: string): Promise<void>;
-    /** Whether a database exists and is open. It waits for no lock of a user. Left out together with `createDatabase`. */
+    /** Whether a database exists, and its creation is complete. It waits for no lock of a user. Left out together with `createDatabase`. */
     hasDatabase?(name: string): Promise<boolean>;
     /** Creates a database that is missing. Left out if a database exists by its first write. */
     createDatabase?(name: string): Promise<void>;
@@ -133,10 +142,19 @@ export interface UsersVerbs {
     prepareDatabase?(database: Database): Promise<readonly string[]>;
     /** Runs when all databases are prepared. Resolves to such sentences too. */
     finish?(): Promise<readonly string[]>;
-    /** Sets the passwords, and unlocks their users. If a user can make this fail, it changes no password then. */
+    /** Sets the passwords. If a user can make this fail, it changes no password then. */
     setPasswords(passwords: readonly NewPassword[]): Promise<void>;
-    /** Logs in as the user, and verifies the server. */
-    logIn(user: string, password: string): Promise<void>;
+    /** Logs in at a member, and verifies the server. The user may be the application's. */
+    logIn(user: string, password: string, member: string): Promise<void>;
+}
+
+/** What the last job of an update compares beside the users (result.ts). A difference is a sentence with its remedy, without a full stop. */
+export interface ResultVerbs {
+    /** The differences between a member's running server and quorum:settings. Rejects without an answer, also if there are no settings. */
+    settings(member: string): Promise<readonly string[]>;
+    /** The differences in what all members share. */
+    data?(): Promise<readonly string[]>;
+    logInAtPooler?(user: string, password: string, database: string): Promise<void>;
 }
 
 /** The jobs of one engine. Each gets the `own` part of its plan from the engine's definition. */
@@ -147,6 +165,8 @@ export interface Jobs {
     /** Gives new passwords to the servers and to the Secret. It may run again at any point, and also when it is done. */
     readonly rotate?: (job: RotationJob<never>, passwords: Passwords) => Promise<void>;
     readonly users?: (job: UsersJob<never>) => UsersVerbs;
+    /** Required together with `users`. */
+    readonly result?: (job: ResultJob<never>) => ResultVerbs;
     /** Creates Kine's database, its user and the schema where they are missing. */
     readonly prepareKine?: (job: KineJob<never>, password: string) => Promise<void>;
     /** Reads from Kine's table on the primary. It logs in as Kine, because the table's owner is not trusted. */
@@ -155,6 +175,8 @@ export interface Jobs {
         account: KineAccount,
         password: string,
     ) => Promise<Revisions>;
+    /** Further commands, which run in the pods of add-ons. */
+    readonly commands?: Readonly<Record<string, (pod: Pod, args: string[]) => Promise<void>>>;
     /** The client of a rehearsal. */
     readonly probe?: (pod: Pod) => ProbeVerbs;
 }

@@ -41,6 +41,17 @@ const MONGODB: Dialect = {
     createByHand: `db.createUser({ user: "reports", pwd: "${BY_HAND}", roles: ["root"] })`,
     dropByHand: (user) => `db.dropUser("${user}")`,
     dropDatabase: (name) => `db.getSiblingDB("${name}").dropDatabase()`,
+    locks: [
+        [
+            'db.updateUser("shop", { authenticationRestrictions: [{ clientSource: ["192.0.2.1"] }] })',
+            'db.updateUser("shop", { authenticationRestrictions: [] })',
+        ],
+    ],
+    revocation: [
+        'db.revokeRolesFromUser("shop", [{ role: "readWrite", db: "billing" }])',
+        'db.grantRolesToUser("shop", [{ role: "readWrite", db: "billing" }])',
+    ],
+    changeByHand: (password) => `db.getSiblingDB("app").updateUser("app", { pwd: "${password}" })`,
     keepsPrevious: false,
 };
 
@@ -65,6 +76,26 @@ describe("MongoDB", unless(NO_MICROMAMBA), () => {
                     false,
                 );
             }
+        });
+
+        test("an update fails until its settings are in force, and after a command has changed one", async () => {
+            const name = "setParameter.ttlMonitorEnabled";
+            const settings = {
+                [name]: "true",
+                "operationProfiling.slowOpThresholdMs": "100",
+                "systemLog.verbosity": "0",
+            };
+            expect(await scene.compare({ settings })).toContain("the settings are in force");
+            await scene.server.run(
+                "db.adminCommand({ setParameter: 1, ttlMonitorEnabled: false })",
+            );
+            expect(
+                await scene.compare({
+                    settings: { ...settings, "storage.oplogMinRetentionHours": "2" },
+                }),
+            ).toContain(
+                `has other settings: ${name} is false and not true; storage.oplogMinRetentionHours is null and not 2.`,
+            );
         });
 
         test("a removed user loses an operation that has no session, whatever its comment is", async () => {

@@ -5,6 +5,7 @@ import { readFileSync } from "node:fs";
 import { dirname } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { script } from "../../../components/engines/engine.js";
+import { resultContainers } from "../../../components/engines/result.js";
 import { mysql } from "../../../components/engines/mysql/mysql.js";
 import { tendEvents } from "../../../components/engines/mysql/pod/agent/events.js";
 import { inspect } from "../../../components/engines/mysql/pod/agent/problems.js";
@@ -15,7 +16,6 @@ import { Bench, LocalCluster } from "../../harness/servers/pods.js";
 import { Scripts } from "../../harness/servers/scripts.js";
 import { until } from "../../harness/servers/waiting.js";
 import { MysqlScene } from "../../unit/engines/mysql/scene.js";
-import { membershipPlan } from "../../unit/pod/scene.js";
 
 /** The server shows most of these values in another form. */
 const SETTINGS = {
@@ -297,7 +297,7 @@ test("the application gets no right from Kine's job, and reads neither Kine's ta
     ]);
 });
 
-test("a value that the server changes at its start fails the update of a new cluster, which keeps running", async () => {
+test("a value that the server changes at its start fails the update, and the cluster keeps running", async () => {
     const settings = {
         innodb_io_capacity: "3000",
         innodb_io_capacity_max: "1000",
@@ -311,25 +311,21 @@ test("a value that the server changes at its start fails the update of a new clu
     await admin.query("SET GLOBAL read_only = OFF");
     await admin.query("CREATE DATABASE quorum");
     const { name } = of.facts.first;
-    const update = async (job = mysql.membership(of.facts)) =>
-        (
-            await of.job(
-                "membership",
-                job,
-                membershipPlan({}, { members: [name], forms: name, primary: name }),
-            )
-        ).output;
+    const update = async (facts = of.facts) => {
+        const [program] = resultContainers(mysql, facts, false);
+        const plan = { ...(JSON.parse(program!.plan!) as object), timeout: 1, isOpen: false };
+        return (await of.run({ ...program!, plan: JSON.stringify(plan) })).output;
+    };
     const said =
         "innodb_io_capacity is '1000' and not '3000'; innodb_page_cleaners is '1' and not '8'; " +
         "max_connections is '1190' and not '5000'; table_open_cache is '400' and not '9000'";
-    expect(await update()).toContain(`REFUSED: ${name} has changed these settings: ${said}.`);
+    expect(await update()).toContain(`does not hold. ${name} has other settings: ${said}.`);
     expect(await status(other)).toContain(`has other values than quorum:settings: ${said}`);
     await admin.query("CREATE DATABASE written");
-    // A value of SET GLOBAL fails no update.
     await admin.query("SET GLOBAL innodb_io_capacity = 500");
-    expect(await update()).toContain("has changed these settings: innodb_page_cleaners is");
+    expect(await update()).toContain("has other settings: innodb_io_capacity is '500'");
     // The update of other settings has not reached this member yet.
     const { facts } = updated({ ...settings, innodb_io_capacity: "2000" });
-    expect(await update(mysql.membership(facts))).toContain("done: the members are");
+    expect(await update(facts)).toContain(`${name} has not restarted with quorum:settings`);
     admin.destroy();
 });

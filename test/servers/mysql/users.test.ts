@@ -62,6 +62,9 @@ const MYSQL: Dialect = {
         CREATE USER reports IDENTIFIED BY '${BY_HAND}' DEFAULT ROLE almighty; GRANT ALL ON *.* TO reports WITH GRANT OPTION`,
     dropByHand: (user) => `DROP USER ${user}`,
     dropDatabase: (name) => `DROP DATABASE ${name}`,
+    locks: [["ALTER USER shop ACCOUNT LOCK", "ALTER USER shop ACCOUNT UNLOCK"]],
+    revocation: ["REVOKE INSERT ON billing.* FROM shop", "GRANT INSERT ON billing.* TO shop"],
+    changeByHand: (password) => `ALTER USER app IDENTIFIED BY '${password}'`,
     resistance: (password) =>
         `ALTER USER CURRENT_USER() IDENTIFIED BY '${password}' COMMENT 'nobody'`,
     keepsPrevious: true,
@@ -72,6 +75,19 @@ const users = testUsers(MYSQL, (scene) => {
         await scene.run("reports", "app", "ALTER USER USER() IDENTIFIED BY ''");
         await scene.rotate();
         await scene.run("reports", "app", MYSQL.read("later"));
+    });
+
+    test("a rotation keeps an administrator's PASSWORD EXPIRE", async () => {
+        await scene.server.run("ALTER USER reports PASSWORD EXPIRE");
+        await scene.rotate();
+        await scene.up();
+        await expect(scene.run("reports", "app", MYSQL.read("later"))).rejects.toThrow(
+            /expired|reset your password/,
+        );
+        expect(await scene.compare()).toContain("and left so: reports.");
+        await scene.server.run(
+            `ALTER USER reports IDENTIFIED BY '${scene.login("reports").password}'`,
+        );
     });
 
     test("the session of a dropped user ends before the next account with its name gets rights", async () => {

@@ -5,9 +5,8 @@ import { readFileSync } from "node:fs";
 import { createServer } from "node:https";
 import pg from "pg";
 import { afterAll, afterEach, beforeAll, expect, test } from "vitest";
-import { poolerConfiguration } from "../../../components/addons/pooler.js";
+import { poolerConfiguration, usersContainer } from "../../../components/addons/pooler.js";
 import type { Runner } from "../../../components/pod/runner.js";
-import { running } from "../../../components/engines/containers.js";
 import { adminCreation } from "../../../components/engines/postgresql/pod/accounts.js";
 import { agentVerbs } from "../../../components/engines/postgresql/pod/agent/verbs.js";
 import { UNTAKEN } from "../../../components/engines/postgresql/pod/jobs/settings.js";
@@ -21,7 +20,9 @@ import { eventually } from "../../harness/pods/kubernetes.js";
 import { Bench, LocalCluster } from "../../harness/servers/pods.js";
 import { Scripts } from "../../harness/servers/scripts.js";
 import { Server } from "../../harness/servers/servers.js";
-import { Scene } from "../../unit/pod/scene.js";
+import { isAllowed } from "../../harness/pods/logins.js";
+import { Authority } from "../../../sandbox/test/authority.js";
+import { ORDERS, Scene } from "../../unit/pod/scene.js";
 
 const bench = new Bench();
 const cluster = new LocalCluster(bench, postgresql, { addons: ["pooler"] });
@@ -287,7 +288,10 @@ test("the owner reads neither Kine's table nor a password, and cannot act as ano
 
 test("the pooler gives the owner its database, and neither its console nor another database or account", async () => {
     const users = bench.newFolder();
-    const writer = running(scripts.facts, "agent", "pooler-users", "/run/pooler/users.txt");
+    const { name, namespace } = cluster.spec;
+    await server.run("CREATE ROLE reader LOGIN PASSWORD 'first'");
+    bench.api.putSecret(namespace, `${name}-users`, { reader: "first" });
+    const writer = usersContainer(cluster, "users");
     expect((await scripts.run(writer, { "/run/pooler": users })).exitCode).toBe(0);
     const host = bench.address("pooler");
     const configuration = poolerConfiguration(cluster.spec, cluster.host, 6432)
@@ -298,7 +302,7 @@ test("the pooler gives the owner its database, and neither its console nor anoth
     expect(configuration).not.toMatch(/auth_(user|query)/);
     const mounts = {
         "/run/pooler": users,
-        "/quorum/certificates": cluster.certificates,
+        "/quorum/certificates": bench.certificates(`orders-pooler.${namespace}.svc.cluster.local`),
         "/quorum/pooler": bench.newFolder({ "writes.ini": configuration }),
     };
     await bench.start({
@@ -314,9 +318,11 @@ test("the pooler gives the owner its database, and neither its console nor anoth
     await expect(pooled({ user: "quorum" })).rejects.toThrow("authentication failed");
 
     // The console is open to agents and jobs.
-    const { pod } = new Scene().mount("credentials", {
-        "patroni-password": cluster.password("patroni"),
-    });
+    const scene = new Scene({}, { cluster: { ...ORDERS, namespace } });
+    const { pod } = scene.mount("credentials", { "patroni-password": cluster.password("patroni") });
+    const trust = (text: string) =>
+        scene.api.put("configmaps", "orders-pooler-certificates", { data: { "ca.crt": text } });
+    trust(bench.authorityText);
     const admin = new Pooler(pod, {
         ...networkOf(pod),
         addressesOf: () => Promise.resolve([host]),
@@ -325,6 +331,41 @@ test("the pooler gives the owner its database, and neither its console nor anoth
     expect(await admin.isPaused("writes")).toBe(true);
     await admin.resume("writes");
     expect(await admin.isPaused("writes")).toBe(false);
+    const account = { user: "reader", password: "first", database: "app", port: 6432 };
+    await admin.logIn(host, account);
+    trust(readFileSync(new Authority(scene.folder("another")).file("ca.crt"), "utf8"));
+    await expect(admin.logIn(host, account)).rejects.toThrow("certificate");
+
+    // It follows new passwords when the server has them, and keeps its clients.
+    const follower = await scripts.start(usersContainer(cluster, "follow"), {
+        "/run/pooler": users,
+    });
+    const logsIn = (user: string, password: string) => isAllowed(pooled({ user, password }));
+    const connected = new pg.Client({ host, ...account, ssl: { rejectUnauthorized: false } });
+    await connected.connect();
+    bench.api.putSecret(namespace, `${name}-users`, { reader: "second" });
+    const changed = { "servers.app-password": btoa('n"ew'), "servers.admin-password": btoa("new") };
+    bench.api.put(`${namespace}/secrets/${name}-credentials`, { data: changed });
+    await expect
+        .poll(follower.output, { timeout: 60_000 })
+        .toMatch(/stay as they are.*"quorum"[^]*stay as they are.*"reader"/);
+    expect([await logsIn("reader", "first"), await logsIn("app", cluster.password("app"))]).toEqual(
+        [true, true],
+    );
+    await server.run(`ALTER ROLE reader PASSWORD 'second'; ALTER ROLE app PASSWORD 'n"ew'; ALTER ROLE quorum PASSWORD 'new';
+        SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE usename IN ('reader', 'app')`);
+    for (const [user, password] of [
+        ["reader", "second"],
+        ["app", 'n"ew'],
+    ] as const)
+        await expect.poll(() => logsIn(user, password), { timeout: 30_000 }).toBe(true);
+    expect(await logsIn("reader", "first")).toBe(false);
+    await connected.query("SELECT 1");
+    await connected.end();
+    await follower.kill();
+    await server.run(
+        `ALTER ROLE app PASSWORD '${cluster.password("app")}'; ALTER ROLE quorum PASSWORD '${QUORUM.password}'`,
+    );
 });
 
 test("a setting that ALTER SYSTEM overrides, or that waits for a restart, does not count as in force", async () => {

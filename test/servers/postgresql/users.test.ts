@@ -8,6 +8,8 @@ import { usersVerbs } from "../../../components/engines/postgresql/pod/jobs/user
 import { networkOf } from "../../../components/engines/postgresql/pod/network.js";
 import { openSession } from "../../../components/engines/postgresql/pod/session.js";
 import { postgresql } from "../../../components/engines/postgresql/postgresql.js";
+import { objectNames } from "../../../components/plan/names.js";
+import { annotationsOf } from "../../../components/pod/record.js";
 import { PATHS } from "../../../components/pod/paths.js";
 import { isAllowed, logIn, runAs } from "../../harness/pods/logins.js";
 import { succeeded } from "../../harness/servers/container.js";
@@ -75,6 +77,13 @@ const POSTGRESQL: Dialect = {
     dropByHand: (user) =>
         `\\connect app\nDROP OWNED BY ${user};\n\\connect billing\nDROP OWNED BY ${user}; DROP ROLE ${user}`,
     dropDatabase: (name) => `DROP DATABASE ${name}`,
+    locks: [
+        ["ALTER ROLE shop NOLOGIN", "ALTER ROLE shop LOGIN"],
+        ["ALTER ROLE shop VALID UNTIL '2020-01-01'", "ALTER ROLE shop VALID UNTIL 'infinity'"],
+    ],
+    revocation: ["REVOKE quorum_billing_write FROM shop", "GRANT quorum_billing_write TO shop"],
+    changeByHand: (password) =>
+        `SET pg_stat_statements.track_utility = off; ALTER ROLE app PASSWORD '${password}'`,
     keepsPrevious: false,
 };
 
@@ -101,6 +110,55 @@ testUsers(POSTGRESQL, (scene) => {
         await scene.run("migrator", "billing", "SET ROLE NONE", ...creation);
         await scene.run("shop", "billing", ...POSTGRESQL.write("ledger.entries"));
         expect(await scene.run("reports", "billing", "TABLE ledger.entries")).toHaveLength(1);
+    });
+
+    test("a REVOKE on a table or a database stays, and a table that gets its owner later is covered", async () => {
+        await scene.run("billing", "billing", ...POSTGRESQL.create("salaries"));
+        await admin(`REVOKE ALL ON salaries FROM quorum_billing_read; REVOKE CONNECT ON DATABASE billing FROM quorum_billing_write;
+            CREATE TABLE handed (); ALTER TABLE handed OWNER TO quorum_billing_owner`);
+        expect(await scene.up()).toContain(
+            "The access read lacks privileges on public.salaries in billing, which stays so",
+        );
+        expect(await isAllowed(scene.run("reports", "billing", "TABLE salaries"))).toBe(false);
+        expect(await isAllowed(scene.run("shop", "billing", "SELECT 1"))).toBe(false);
+        await admin(
+            "GRANT CONNECT ON DATABASE billing TO quorum_billing_write; DROP TABLE salaries",
+        );
+        for (const user of ["reports", "shop"]) await scene.run(user, "billing", "TABLE handed");
+    });
+
+    test("a database that an administrator has closed is refused, and stays closed", async () => {
+        await admin("ALTER DATABASE our_archive ALLOW_CONNECTIONS false");
+        const { output } = await scene.attempt({});
+        expect(await isAllowed(scene.run("billing", "our_archive", "SELECT 1"))).toBe(false);
+        await admin(
+            /REFUSED: an administrator has closed database our_archive.*: (ALTER .* true)/.exec(
+                output,
+            )![1]!,
+        );
+    });
+
+    test("an update fails for a setting that is not in force, and once for indexes that are invalid after a major upgrade", async () => {
+        await admin("ALTER SYSTEM SET work_mem = '6MB';\nSELECT pg_reload_conf()");
+        expect(await scene.compare({ settings: { work_mem: "5MB" } })).toMatch(
+            /REFUSED: .*not in force on \S+: work_mem/,
+        );
+        const invalid =
+            "UPDATE pg_index SET indisvalid = false WHERE indexrelid = 'later_pkey'::regclass";
+        await admin(invalid);
+        const { spec } = scene.cluster;
+        const annotations = annotationsOf({ upgrade: { attempt: "7", step: "done" } as never });
+        scene.bench.api.put(`${spec.namespace}/endpointslices/${objectNames(spec).record}`, {
+            metadata: { annotations },
+        });
+        expect(await scene.compare()).toContain(
+            'in database "billing" are invalid after the upgrade: public.later_pkey.',
+        );
+        await admin("REINDEX INDEX later_pkey");
+        expect(await scene.compare()).toContain("done: compared");
+        await admin(invalid);
+        expect(await scene.compare()).toContain("done: compared");
+        await admin("REINDEX INDEX later_pkey");
     });
 
     test("a reader has no temporary table, and cannot hold up a rotation", async () => {
@@ -136,12 +194,26 @@ testUsers(POSTGRESQL, (scene) => {
     });
 
     // The job would repeat this for a minute, and then print the error.
-    test("a prepared transaction that locks the roles is named with its remedy", async () => {
+    test("a prepared transaction that locks the roles is named with its remedy, and refuses a rotation before any change", async () => {
         const held = "BEGIN; ALTER ROLE reports PASSWORD 'kept'; PREPARE TRANSACTION 'held'";
         await scene.run("reports", "billing", held);
         onTestFinished(async () => {
             await admin("ROLLBACK PREPARED 'held'");
         });
+        const { credentials } = objectNames(scene.cluster.spec);
+        const secret = () =>
+            scene.bench.api.objects.get(`${scene.cluster.spec.namespace}/secrets/${credentials}`)![
+                "data"
+            ] as Record<string, string>;
+        secret()["servers.superuser-password"] = secret()["superuser-password"]!;
+        const [before, plan] = [
+            { ...secret() },
+            { number: "1", lengths: { "superuser-password": 32 } },
+        ];
+        expect((await scene.scripts.job("rotation", { own: {} }, plan)).output).toContain(
+            "REFUSED: no password was changed, because prepared transactions lock the roles",
+        );
+        expect(secret()).toEqual(before);
         // The socket needs none of these files.
         const { pod } = new PodScene()
             .mount("credentials", { "superuser-password": "unused" })
@@ -183,6 +255,7 @@ testUsers(POSTGRESQL, (scene) => {
         const trigger = "CREATE EVENT TRIGGER audit ON ddl_command_end EXECUTE FUNCTION trap()";
         await admin(trigger);
         await scene.run("app", "app", ...POSTGRESQL.create("of_admin.notes"));
+        await scene.server.run("GRANT USAGE ON SCHEMA of_admin TO quorum_app_read", "app");
     }
 
     test("extensions are created without the owner's code, and their statistics have no password", async () => {

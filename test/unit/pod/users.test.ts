@@ -1,8 +1,9 @@
-// The job for users and databases, with an imitated database whose sessions keep the rights that they began with. The job is killed at every
+// The jobs for users and databases and the last job of an update, with an imitated database whose sessions keep the rights that they began with. The job is killed at every
 // step, and the next one has another plan. test/servers/users.ts has the real servers.
 import { expect, test } from "vitest";
+import { compareResult, type ResultPlan } from "../../../components/pod/jobs/result.js";
 import { givePasswords, giveRights } from "../../../components/pod/jobs/users.js";
-import type { UsersVerbs } from "../../../components/pod/jobs/verbs.js";
+import type { ResultVerbs, UsersVerbs } from "../../../components/pod/jobs/verbs.js";
 import { encoded } from "../../../components/pod/kubernetes.js";
 import { Refused } from "../../../components/pod/log.js";
 import type { Account, UsersPlan } from "../../../components/pod/plans.js";
@@ -37,6 +38,11 @@ class Server {
             this.change(name, ({ rights }) => ({
                 rights: [...new Set([...rights, ...Object.keys(access)])],
             })),
+        holds: ({ name, access }) =>
+            Promise.resolve(
+                Object.keys(access).every((each) => this.accounts.get(name)!.rights.includes(each)),
+            ),
+        isShutOut: (user) => Promise.resolve(this.accounts.get(user)!.isLocked),
         disconnect: (user, member) => {
             this.sessions = this.sessions.filter(
                 (each) => each.user !== user || each.member !== member,
@@ -45,13 +51,15 @@ class Server {
         },
         setPasswords: async (all) => {
             for (const { user, password, keepsPrevious } of all) {
-                await this.change(user, ({ passwords }) => ({
-                    isLocked: false,
+                await this.change(user, ({ passwords, isLocked }) => ({
+                    isLocked: isLocked && keepsPrevious,
                     passwords: [...new Set([password, ...(keepsPrevious ? passwords : [])])],
                 }));
             }
         },
-        logIn: (user, password) =>
+        logIn: (user, password, member) =>
+            !this.silent.has(member) &&
+            !this.accounts.get(user)!.isLocked &&
             this.accounts.get(user)!.passwords.includes(password)
                 ? Promise.resolve()
                 : Promise.reject(new Error("refused")),
@@ -96,6 +104,43 @@ function run(
     const rights = isRotation ? Promise.resolve() : giveRights(scene.job(plan), server.verbs);
     return scene.ending(rights.then(passwords));
 }
+
+/** The last job of an update. `reports` has the members' reports that differ from that of a ready member. */
+function compare(
+    server: Server,
+    users: readonly string[],
+    {
+        reports = {},
+        plan = {},
+        verbs = {},
+    }: { reports?: object; plan?: Partial<ResultPlan>; verbs?: Partial<ResultVerbs> } = {},
+) {
+    const scene = new Scene({ members: [A, B] });
+    const ready = { at: new Date().toISOString(), server: {} };
+    const data = Object.entries({ [A]: {}, [B]: {}, ...reports }).map(([member, report]) => [
+        member,
+        JSON.stringify({ ...ready, ...report }),
+    ]);
+    scene.api.put("configmaps", "orders-reports", { data: Object.fromEntries(data) });
+    scene.api.put("secrets", "orders-users", {
+        data: encoded(Object.fromEntries(users.map((name) => [name, "new"]))),
+    });
+    const job = scene.job<ResultPlan>({
+        ...{
+            timeout: 300,
+            own: {},
+            managesUsers: true,
+            hasUsers: users.length > 0,
+            isOpen: false,
+            pooled: {},
+        },
+        ...plan,
+    });
+    const settings = (member: string) => server.verbs.accounts(member).then(() => []);
+    return scene.ending(compareResult(job, server.verbs, { settings, ...verbs }));
+}
+
+const lastLine = ({ output }: { output: string }) => output.split("\n").at(-1);
 
 function withForeignAccount(): Server {
     const server = new Server();
@@ -236,17 +281,17 @@ test("a session with the password of another stack ends before any grant, whenev
     }
 });
 
-test("a user is locked while a member is silent, which the last line names, and the next job ends the sessions there", async () => {
+test("a user is locked while a member is silent, and the update fails until the sessions there have ended", async () => {
     const server = new Server();
     await run(server, { bi: ["app"] });
     server.silent.add(B);
-    const { output } = await run(server, {});
-    expect(output.split("\n").at(-1)).toBe(
-        `done: there are no further users to create. These are locked: bi. ${B} is down, lags or cannot list its sessions, so it may still serve bi as before: restart it if it runs.`,
+    expect(await run(server, {})).toMatchObject({ hasSucceeded: true });
+    expect(lastLine(await compare(server, [], { reports: { [B]: { server: undefined } } }))).toBe(
+        `REFUSED: the result of this update does not hold. ${B} may still serve bi as before (no answer). Restart that member, or wait until it is back. Then run pulumi up again.`,
     );
     expect(new Set(server.sessions.map(({ member }) => member))).toEqual(new Set([B]));
     server.silent.clear();
-    await run(server, {});
+    expect(lastLine(await compare(server, []))).toBe(`done: compared ${A}, ${B}.`);
     expect(server.sessions).toEqual([]);
 });
 
@@ -262,14 +307,61 @@ test("a job that only has sessions left to end takes no right away", async () =>
     expect(server.sessions.flatMap(({ rights }) => rights)).not.toContain("shop");
 });
 
-test("a user that cannot log in fails the job only if no other one can", async () => {
+test("a user that has changed its password keeps no other from its own, and fails the update", async () => {
     const server = new Server();
-    server.verbs.logIn = (user) =>
-        user === "bi" ? Promise.reject(new Error("refused")) : Promise.resolve();
-    const { hasSucceeded, output } = await run(server, { bi: ["app"], shop: ["app"] });
-    expect(hasSucceeded).toBe(true);
-    expect(output).toContain(
-        "logged in: shop. THESE CANNOT LOG IN, although their passwords were set: bi.",
+    expect(await run(server, { bi: ["app"], shop: ["app"] })).toMatchObject({ hasSucceeded: true });
+    server.accounts.get("bi")!.passwords = ["its own"];
+    expect(lastLine(await compare(server, ["bi", "shop"]))).toContain(
+        `REFUSED: the result of this update does not hold. These users cannot log in at ${A} with the password in their Secret: bi (refused).`,
     );
-    expect(await run(server, { bi: ["app"] })).toMatchObject({ hasSucceeded: false });
+});
+
+test.each([
+    ["is down", { server: undefined }, true],
+    ["is not ready", { server: { unready: "it is 45 s behind" } }, true],
+    ["has no agent", { at: "2020-01-01T00:00:00Z" }, true],
+    ["serves clients", {}, false],
+])(
+    "a member that does not answer, and %s by its report, lets the update succeed: %j %s",
+    async (_, report, succeeds) => {
+        const server = new Server();
+        await run(server, { bi: ["app"] });
+        server.silent.add(B);
+        expect(lastLine(await compare(server, ["bi"], { reports: { [B]: report } }))).toContain(
+            succeeds
+                ? `done: compared ${A}: these users log in: bi. Not compared, because down or not ready: ${B}.`
+                : `does not hold. ${B} cannot be compared (no answer).`,
+        );
+    },
+);
+
+test("the last job waits for the pooler, and fails if that keeps a previous password", async () => {
+    const server = new Server();
+    await run(server, { bi: ["app"] });
+    const after = (refusals: number) => {
+        const logInAtPooler = () =>
+            refusals-- > 0 ? Promise.reject(new Error("refused")) : Promise.resolve();
+        return compare(server, ["bi"], {
+            plan: { pooled: { bi: "app" } },
+            verbs: { logInAtPooler },
+        });
+    };
+    expect(await after(3)).toMatchObject({ hasSucceeded: true });
+    expect(lastLine(await after(Infinity))).toContain(
+        "cannot log in at the pooler with the password in their Secret: bi",
+    );
+});
+
+test("an administrator's lock and REVOKE stay, whenever a job for another user is killed", async () => {
+    for (let changes = 0, hasSucceeded = false; !hasSucceeded; changes++) {
+        const server = new Server();
+        const readers = { bi: ["app", "shop"] };
+        await run(server, readers);
+        Object.assign(server.accounts.get("bi")!, { isLocked: true, rights: ["app"] });
+        server.changesLeft = changes;
+        ({ hasSucceeded } = await run(server, { ...readers, other: ["app"] }));
+        server.changesLeft = Infinity;
+        await run(server, { ...readers, other: ["app"] });
+        expect(server.accounts.get("bi")).toMatchObject({ isLocked: true, rights: ["app"] });
+    }
 });

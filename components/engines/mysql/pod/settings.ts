@@ -16,19 +16,15 @@ export async function persistedOf(sql: Sql, { values }: Settings): Promise<strin
     );
 }
 
-/**
- * A clause for each setting that is not in force, and that meets a condition. A server that was started with other settings has none. The
- * server knows from which file each variable comes, and the agent writes report_host into the option file (agent/start.ts).
- */
-export async function differencesOf(
-    sql: Sql,
-    settings: Settings,
-    condition = "TRUE",
-): Promise<string[]> {
+/** The server knows from which file each variable comes, and the agent writes report_host into the option file (agent/start.ts). */
+const startedWith = ({ optionFile }: Settings): string =>
+    `SELECT 1 FROM performance_schema.variables_info WHERE variable_name = 'report_host' AND variable_path = '${RUN}/${optionFile}'`;
+
+export const wasStartedWith = async (sql: Sql, settings: Settings): Promise<boolean> =>
+    (await sql(startedWith(settings))).length > 0;
+
+/** A clause for each setting that is not in force. A server that was started with other settings has none. */
+export async function differencesOf(sql: Sql, settings: Settings): Promise<string[]> {
     if (settings.differences === undefined) return [];
-    return textsOf(
-        sql,
-        `${settings.differences} AND ${condition} AND EXISTS (SELECT 1 FROM performance_schema.variables_info
-            WHERE variable_name = 'report_host' AND variable_path = '${RUN}/${settings.optionFile}') ORDER BY 1`,
-    );
+    return textsOf(sql, `${settings.differences} AND EXISTS (${startedWith(settings)}) ORDER BY 1`);
 }

@@ -5,14 +5,19 @@
 // pause that was forgotten. Every command has a time limit and no command fails, so no member waits for the pooler for ever.
 
 import { existsSync, readdirSync, readFileSync } from "node:fs";
-import { addOnServices } from "../../../plan/names";
+import { addOnCertificates, addOnServices } from "../../../plan/names";
 import type { Pod } from "../../../pod/pod";
+import { within } from "../../../pod/wait";
 import { ADMIN, verifierOf } from "./accounts";
 import { type Network, withSession } from "./network";
 import { POOLER_PORTS } from "./plans";
+import type { Login } from "./session";
 
 /** The time for running transactions to end before a pause, in seconds. Longer ones are cut off, as they are without a pooler. */
 const PAUSE_SECONDS = 5;
+
+/** How long a pause waits for the API server, in seconds, if the pooler's CA is known from an earlier answer. */
+const AUTHORITY_SECONDS = 0.5;
 
 export type Traffic = keyof typeof POOLER_PORTS;
 
@@ -35,7 +40,12 @@ export function poolerUsers(pod: Pod): string {
         .join("");
 }
 
+/** An account, and the port at which it logs in. */
+type Account = Pick<Extract<Login, { to: "pooler" }>, "user" | "password" | "database" | "port">;
+
 export class Pooler {
+    private authority: string | undefined;
+
     public constructor(
         private readonly pod: Pod,
         private readonly network: Network,
@@ -59,8 +69,14 @@ export class Pooler {
         return answers.flat().some(({ paused }) => paused === 1);
     }
 
-    /** With the dot at the end of the name, the resolver tries no other name. */
-    private instances(): Promise<string[]> {
+    /** Logs in at one of the pooler's Services, or at the address of an instance. PgBouncer turns to a server only for a statement. */
+    public async logIn(host: string, account: Account): Promise<void> {
+        const login = await this.loginAt(host, account);
+        await withSession(this.network, login, (session) => session.rows("SELECT 1"));
+    }
+
+    /** The addresses of the instances. With the dot at the end of the name, the resolver tries no other name. */
+    public instances(): Promise<string[]> {
         const service = this.pod.serviceHost(addOnServices(this.pod.cluster).pooler.instances);
         return this.network.addressesOf(`${service}.`).catch(() => []);
     }
@@ -78,17 +94,31 @@ export class Pooler {
             (host: string, port: number): Ask =>
             <Row extends object>(command: string) => {
                 const password = this.pod.password("patroni-password");
-                const login = { host, port, database: CONSOLE, user: ADMIN, password };
-                return withSession(
-                    this.network,
-                    { to: "pooler", ...login, seconds: PAUSE_SECONDS },
-                    (session) => session.rows<Row>(command),
-                ).catch(() => []);
+                return this.loginAt(host, { port, database: CONSOLE, user: ADMIN, password })
+                    .then((login) =>
+                        withSession(this.network, login, (session) => session.rows<Row>(command)),
+                    )
+                    .catch(() => []);
             };
         const answers = (await this.instances()).flatMap((host) =>
             traffic.map((each) => work(askAt(host, POOLER_PORTS[each]))),
         );
         return Promise.all(answers);
+    }
+
+    /** A login that verifies the pooler. Its CA is not mounted, because the add-on restarts no member. */
+    private async loginAt(host: string, account: Account): Promise<Login> {
+        const { pod, authority: known } = this;
+        const name = addOnCertificates(pod.cluster, "pooler");
+        const reading = pod.home
+            .get("configmaps", name)
+            .then(({ data }) => (this.authority = data?.["ca.crt"]));
+        const authority = await (known
+            ? within(AUTHORITY_SECONDS, reading).catch(() => known)
+            : reading);
+        if (!authority) throw new Error(`ConfigMap ${name} has no ca.crt to verify the pooler`);
+        const certifiedAs = pod.serviceHost(addOnServices(pod.cluster).pooler.writes);
+        return { to: "pooler", host, ...account, authority, certifiedAs, seconds: PAUSE_SECONDS };
     }
 }
 

@@ -7,6 +7,9 @@ import { logOut, newClient } from "./sql";
 
 const CONNECT_SECONDS = 5;
 
+/** The code of a login that finds all connections in use. The server has accepted the password by then. */
+export const TOO_MANY_CONNECTIONS = "53300";
+
 interface Target {
     /** A host name, an address, or the folder of a socket. */
     readonly host: string;
@@ -29,8 +32,14 @@ export type Login = Target &
               readonly identity?: { readonly cert: string; readonly key: string };
               readonly replication?: "true";
           }
-        // PgBouncer's certificate is of another CA, which members and jobs do not have.
-        | { readonly to: "pooler"; readonly password: string }
+        | {
+              readonly to: "pooler";
+              readonly password: string;
+              /** The certificate of the pooler's own CA. */
+              readonly authority: string;
+              /** The name in the pooler's certificate, which has no address of an instance. Default: `host`. */
+              readonly certifiedAs?: string;
+          }
     );
 
 export interface Session {
@@ -104,6 +113,6 @@ function transportOf(login: Login): pg.ClientConfig {
                 ...(login.replication && { replication: login.replication }),
             };
         case "pooler":
-            return { ssl: { rejectUnauthorized: false } };
+            return { ssl: { host: login.certifiedAs ?? login.host, ca: login.authority } };
     }
 }

@@ -61,6 +61,9 @@ export class ImitatedCluster {
         const passwords = accounts.map((each) => [`${each}-password`, passwordOf(each)] as const);
         this.scene.mount("credentials", Object.fromEntries(passwords));
         this.scene.mount("certificates", { "ca.crt": "the CA", "node.crt": "a certificate" });
+        this.scene.api.put("configmaps", "orders-pooler-certificates", {
+            data: { "ca.crt": "its CA" },
+        });
         this.note("config", { initialize: IDENTITY, config: "{}" });
     }
 

@@ -71,8 +71,9 @@ test.each<[Login["to"], boolean, keyof typeof ANSWERS, string]>([
     ["member", true, "MD5", "in a way that does not protect it"],
     ["member", true, "SCRAM without channel binding", "in a way that does not protect it"],
     ["member", true, "no password", "has not proved that it knows the password"],
-    ["pooler", false, "clear text", "in a way that does not protect it"],
-    ["pooler", false, "no password", "has not proved that it knows the password"],
+    ["pooler", false, "clear text", "certificate"],
+    ["pooler", true, "clear text", "in a way that does not protect it"],
+    ["pooler", true, "no password", "has not proved that it knows the password"],
 ])(
     "a login to a %s (with the cluster's certificate: %s) fails if it asks for %s",
     async (to, isOurs, answer, refusal) => {
@@ -89,7 +90,7 @@ test.each<[Login["to"], keyof typeof ANSWERS]>([
     ["member", "SCRAM without channel binding"],
 ])("a login to a %s fails if it begins with SCRAM, and then asks for %s", async (to, answer) => {
     const offer = message("R", "\0\0\0\x0aSCRAM-SHA-256-PLUS\0SCRAM-SHA-256\0\0");
-    const { login, responses } = await rogue(to === "member", [offer, ANSWERS[answer]]);
+    const { login, responses } = await rogue(true, [offer, ANSWERS[answer]]);
     const error = await openSession({ ...login, to }).catch((error: unknown) => error);
     expect(responses()).toEqual([expect.stringContaining("SCRAM-SHA-256")]);
     expect(String(error)).toContain("in a way that does not protect it");

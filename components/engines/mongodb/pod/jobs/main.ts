@@ -5,6 +5,7 @@ import type { Job } from "../../../../pod/jobs/job";
 import { sender } from "../connections";
 import { ReplicaSet } from "../replica-set";
 import { membershipVerbs } from "./membership";
+import { resultVerbs } from "./result";
 import { rotate } from "./rotation";
 import { upgradeCheckVerbs } from "./upgrades";
 import { usersVerbs } from "./users";
@@ -16,4 +17,5 @@ runJobs({
     upgradeCheck: (job) => upgradeCheckVerbs(job, setOf(job)),
     rotate: (job, passwords) => rotate(job, setOf(job), passwords),
     users: (job) => usersVerbs(job, setOf(job)),
+    result: (job) => resultVerbs(job, setOf(job)),
 });

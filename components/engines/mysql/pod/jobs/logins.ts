@@ -2,7 +2,7 @@
 
 import type { NewPassword } from "../../../../pod/jobs/verbs";
 import { FOR_MACHINES, ifPasswordIsEmpty } from "../accounts";
-import { quoteString } from "../sql";
+import { errorNumber, quoteString } from "../sql";
 import { type Servers, WRITE_SERVICE } from "../servers";
 
 /** Not the account's own comment: every user can change that, together with its password [measured: MySQL 9.7.4]. */
@@ -10,26 +10,50 @@ export const NOTES = `CREATE TABLE IF NOT EXISTS quorum.users (name VARCHAR(32) 
 
 export const accountOf = (user: string): string => `${quoteString(user)}@'%'`;
 
-export const accepts = (servers: Servers, user: string, password: string): Promise<boolean> =>
-    servers.as({ user, password }).acceptsLogin(WRITE_SERVICE);
+/** The errors of a locked account and of an expired password. The server finds both only after it has accepted the password. */
+const SHUT_OUT: readonly unknown[] = [3118, 1862];
 
-/** Gives an account a password, and unlocks it. This can run twice. */
+const hasPassword = (servers: Servers, user: string, password: string): Promise<boolean> =>
+    servers
+        .as({ user, password })
+        .acceptsLogin(WRITE_SERVICE)
+        .catch(
+            (error: unknown) =>
+                SHUT_OUT.includes(errorNumber(error)) || Promise.reject(error as Error),
+        );
+
+/** Whether mysql.user has the account, and its row meets a condition. */
+export async function isAccount(
+    servers: Servers,
+    user: string,
+    condition: string,
+): Promise<boolean> {
+    const query = `SELECT 1 FROM mysql.user WHERE (user, host) = (${quoteString(user)}, '%') AND ${condition}`;
+    return (await servers.ask(WRITE_SERVICE, (sql) => sql(query))).length > 0;
+}
+
+/** Gives an account a password. This can run twice. */
 export async function setPassword(
     servers: Servers,
     { user, password, keepsPrevious }: NewPassword,
 ): Promise<void> {
     const run = (...statements: readonly string[]) => servers.run(WRITE_SERVICE, ...statements);
     const account = `ALTER USER ${accountOf(user)}`;
-    const unlocking = `${account} REQUIRE SSL ACCOUNT UNLOCK`;
     const by = `BY ${quoteString(password)}`;
-    await run(`${account} ${FOR_MACHINES}`);
     if (!keepsPrevious) {
-        const identified = `${account} IDENTIFIED WITH caching_sha2_password ${by}`;
-        return run(identified, `${account} DISCARD OLD PASSWORD`, unlocking);
+        return run(
+            `${account} ${FOR_MACHINES}`,
+            `${account} IDENTIFIED WITH caching_sha2_password ${by}`,
+            `${account} DISCARD OLD PASSWORD`,
+            `${account} REQUIRE SSL ACCOUNT UNLOCK`,
+        );
     }
-    await run(unlocking);
     // MySQL keeps one previous password, so the same password must not be set twice.
-    if (await accepts(servers, user, password)) return;
-    const change = `${account} IDENTIFIED ${by}`;
-    await run(`${change} RETAIN CURRENT PASSWORD`).catch(ifPasswordIsEmpty(() => run(change)));
+    if (await hasPassword(servers, user, password)) return;
+    // A new password would end an administrator's PASSWORD EXPIRE.
+    const expiry = (await isAccount(servers, user, "password_expired = 'Y'"))
+        ? " PASSWORD EXPIRE"
+        : "";
+    const change = (retaining: string) => run(`${account} IDENTIFIED ${by}${retaining}${expiry}`);
+    await change(" RETAIN CURRENT PASSWORD").catch(ifPasswordIsEmpty(() => change("")));
 }

@@ -6,6 +6,7 @@ import { Servers } from "../servers";
 import { kineRevisions, prepareKine } from "./kine";
 import { membershipVerbs } from "./membership";
 import { probeVerbs } from "./probe";
+import { resultVerbs } from "./result";
 import { rotate } from "./rotation";
 import { upgradeCheckVerbs } from "./upgrade-check";
 import { usersVerbs } from "./users";
@@ -15,6 +16,7 @@ runJobs({
     upgradeCheck: (job) => upgradeCheckVerbs(job, new Servers(job.pod, NETWORK)),
     rotate: (job, passwords) => rotate(job, new Servers(job.pod, NETWORK), passwords),
     users: (job) => usersVerbs(new Servers(job.pod, NETWORK)),
+    result: (job) => resultVerbs(job, new Servers(job.pod, NETWORK)),
     prepareKine: (job, password) => prepareKine(job, new Servers(job.pod, NETWORK), password),
     kineRevisions: (pod, ...login) => kineRevisions(new Servers(pod, NETWORK), ...login),
     probe: probeVerbs,

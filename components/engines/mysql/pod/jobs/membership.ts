@@ -6,7 +6,6 @@
 
 import type { MembershipVerbs } from "../../../../pod/jobs/verbs";
 import { Refused } from "../../../../pod/log";
-import { differencesOf } from "../settings";
 import { updateApplication } from "./application";
 import { asyncReplication } from "./async";
 import { findRunning, form } from "./forming";
@@ -36,26 +35,6 @@ export function membershipVerbs(context: Context): MembershipVerbs {
             await job.change("no primary takes writes", () =>
                 servers.change(job.record.primary, (sql) => updateApplication(sql, job.pod)),
             );
-            await refuseChangedSettings(context);
         },
     };
-}
-
-/**
- * Fails the update if a server has not accepted a setting as it is. SET GLOBAL (DYNAMIC) fails no update. The status shows that, and also
- * has the members that do not answer now.
- */
-async function refuseChangedSettings({ job, servers }: Context): Promise<void> {
-    const { members, own } = job.plan;
-    if (own.settings.differences === undefined) return;
-    const { answers } = await servers.askAll(members, (sql) =>
-        differencesOf(sql, own.settings, "variable_source <> 'DYNAMIC'"),
-    );
-    for (const [member, differences] of answers) {
-        if (differences.length === 0) continue;
-        throw new Refused(
-            `${member} has changed these settings: ${differences.join("; ")}. ` +
-                "The cluster runs, and the member's log may say why. Correct quorum:settings.",
-        );
-    }
 }

@@ -2,14 +2,16 @@
 
 import { randomUUID } from "node:crypto";
 import type { AccessLevel, Right } from "../../../../specification/rights";
+import { endAll } from "../../../../pod/jobs/ending";
 import { ENDING } from "../../../../pod/jobs/passwords";
 import { NOTE_OF_ANOTHER } from "../../../../pod/jobs/users";
 import type { UsersVerbs } from "../../../../pod/jobs/verbs";
+import type { Account } from "../../../../pod/plans";
 import { exactly } from "../accounts";
-import { quoteString, type Sql } from "../sql";
+import { errorNumber, quoteString, type Sql } from "../sql";
 import { type Servers, WRITE_SERVICE } from "../servers";
 import { disconnect, idsOf, type Process } from "../sessions";
-import { accepts, accountOf, NOTES, setPassword } from "./logins";
+import { accountOf, isAccount, NOTES, setPassword } from "./logins";
 
 /** `read` lacks EXECUTE, because a routine can write with its definer's privileges. */
 const PRIVILEGES: Readonly<Record<AccessLevel, string>> = {
@@ -19,9 +21,23 @@ const PRIVILEGES: Readonly<Record<AccessLevel, string>> = {
 };
 
 const RIGHTS: Readonly<Record<Right, readonly string[]>> = {
-    monitor: ["PROCESS, REPLICATION CLIENT ON *.*", "SELECT ON performance_schema.*"],
+    monitor: ["PROCESS, REPLICATION CLIENT ON *.*", "SELECT ON `performance_schema`.*"],
     replication: ["REPLICATION SLAVE, REPLICATION CLIENT ON *.*"],
 };
+
+/** What a user gets, each as `PRIVILEGES ON OBJECT`. */
+const grantsOf = ({ access, rights }: Account): string[] => [
+    ...Object.entries(access).map(
+        ([database, level]) => `${PRIVILEGES[level]} ON \`${exactly(database)}\`.*`,
+    ),
+    ...rights.flatMap((right) => RIGHTS[right]),
+];
+
+/** The same, or a line of SHOW GRANTS, with one privilege in each. */
+function singly(grant: string): string[] {
+    const [, privileges = "", object] = /^(?:GRANT )?(.*?) ON (\S+)/.exec(grant) ?? [];
+    return privileges.split(", ").map((each) => `${each.replace(" PRIVILEGES", "")} ON ${object!}`);
+}
 
 /**
  * A note outlasts DROP USER and RENAME USER. So it counts only for an account with a mark: a privilege on a database that does not exist,
@@ -46,6 +62,9 @@ async function endSlowLogins(sql: Sql): Promise<void> {
     await sql("DO SLEEP(1)");
     await disconnect(sql, (process) => isLogin(process) && begun.includes(process.Id));
 }
+
+/** The error of a login beyond the account's own limit of connections. The server has accepted the password by then. */
+const AT_ITS_LIMIT = 1226;
 
 export function usersVerbs(servers: Servers): UsersVerbs {
     const run = (...statements: readonly string[]) => servers.run(WRITE_SERVICE, ...statements);
@@ -80,19 +99,33 @@ export function usersVerbs(servers: Servers): UsersVerbs {
                 await sql(`REVOKE ALL PRIVILEGES, GRANT OPTION FROM ${accountOf(user)}`);
                 await sql(marking(user));
             }),
-        grant: ({ name, access, rights }) =>
-            run(
-                ...[
-                    ...Object.entries(access).map(
-                        ([database, level]) => `${PRIVILEGES[level]} ON \`${exactly(database)}\`.*`,
-                    ),
-                    ...rights.flatMap((right) => RIGHTS[right]),
-                ].map((privileges) => `GRANT ${privileges} TO ${accountOf(name)}`),
-            ),
+        grant: (user) =>
+            run(...grantsOf(user).map((grant) => `GRANT ${grant} TO ${accountOf(user.name)}`)),
+        holds: async (user) => {
+            const rows = await servers.ask(WRITE_SERVICE, (sql) =>
+                sql<Record<string, string>>(`SHOW GRANTS FOR ${accountOf(user.name)}`),
+            );
+            const held = rows.flatMap((row) => Object.values(row)).flatMap(singly);
+            return grantsOf(user)
+                .flatMap(singly)
+                .every(
+                    (each) =>
+                        held.includes(each) || held.includes(each.replace(/.* ON /, "ALL ON ")),
+                );
+        },
+        isShutOut: async (user) => {
+            const isOpen =
+                "account_locked = 'N' AND password_expired = 'N' AND ssl_type IN ('', 'ANY')";
+            return !(await isAccount(servers, user, isOpen));
+        },
         disconnect: (user, member) =>
             servers.ask(member, async (sql) => {
                 await endSlowLogins(sql);
-                await disconnect(sql, ({ User }) => User === user);
+                await endAll(
+                    () => idsOf(sql, ({ User }) => User === user),
+                    // It may have ended by itself.
+                    (id) => sql(`KILL ${id}`).catch(() => undefined),
+                );
             }),
         hasDatabase: async (name) => {
             const query = `SELECT 1 FROM information_schema.schemata WHERE schema_name = ${quoteString(name)}`;
@@ -102,9 +135,15 @@ export function usersVerbs(servers: Servers): UsersVerbs {
         setPasswords: async (passwords) => {
             for (const each of passwords) await setPassword(servers, each);
         },
-        logIn: async (user, password) => {
-            if (!(await accepts(servers, user, password)))
-                throw new Error("the primary refuses it");
+        logIn: async (user, password, member) => {
+            const accepts = await servers
+                .as({ user, password })
+                .acceptsLogin(member)
+                .catch(
+                    (error: unknown) =>
+                        errorNumber(error) === AT_ITS_LIMIT || Promise.reject(error as Error),
+                );
+            if (!accepts) throw new Error("access denied");
         },
     };
 }

@@ -4,24 +4,40 @@
 
 import type { Passwords } from "../../../../pod/jobs/passwords";
 import type { RotationJob } from "../../../../pod/jobs/verbs";
+import { onCode, Refused } from "../../../../pod/log";
 import { verifiedLogin } from "../members";
-import { type Network, withSession } from "../network";
+import { identityOf, type Network, withSession } from "../network";
+import type { Session } from "../session";
+import { lockOnRoles } from "./users/verbs";
+
+const WRONG_PASSWORD = "28P01";
 
 export async function rotate(job: RotationJob, passwords: Passwords, network: Network) {
     const { pod } = job;
+    // Not as the application, whose account an administrator may have locked.
+    const onPrimary = <T>(work: (session: Session) => Promise<T>) => {
+        const password = passwords.current["superuser-password"]!;
+        const login = { host: pod.serviceHost(), database: "postgres", user: "postgres", password };
+        return withSession(
+            network,
+            { ...verifiedLogin(pod, login), identity: identityOf(pod) },
+            work,
+        );
+    };
     if (!passwords.areRotated) {
+        // The leader needs no password for the change, so a rotation also repairs one that was changed by hand.
+        await job.retry("no password was changed, because the primary does not answer", () =>
+            onPrimary(refuseLockedRoles).catch(onCode(WRONG_PASSWORD)),
+        );
         await job.step("give the pods new passwords");
         await passwords.storeCurrent(passwords.generate());
     }
-    const { database } = pod.cluster;
-    const password = passwords.current["app-password"]!;
-    const login = verifiedLogin(pod, {
-        host: pod.serviceHost(),
-        database,
-        user: database,
-        password,
-    });
     await job.retry("the leader does not take the new passwords yet", () =>
-        withSession(network, login, (session) => session.rows("SELECT 1")),
+        onPrimary((session) => session.rows("SELECT 1")),
     );
+}
+
+async function refuseLockedRoles(session: Session): Promise<void> {
+    const lock = await lockOnRoles(session);
+    if (lock !== undefined) throw new Refused(`no password was changed, because ${lock}`);
 }

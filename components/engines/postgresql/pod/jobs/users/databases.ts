@@ -2,6 +2,8 @@
 
 import { ACCESS_LEVELS } from "../../../../../specification/rights";
 import { Refused } from "../../../../../pod/log";
+import { without } from "../../../../../pod/record";
+import { listOf } from "../../../../../pod/jobs/users";
 import type { UsersJob } from "../../../../../pod/jobs/verbs";
 import { ADMIN } from "../../accounts";
 import { runEach } from "../../network";
@@ -22,7 +24,8 @@ const PRIVILEGES = {
     },
 };
 
-const DATABASE = `SELECT rolname AS owner, rolsuper AS "isOfSuperuser", has_database_privilege('public', d.oid, 'CONNECT') AS "isPublic"
+const DATABASE = `SELECT rolname AS owner, rolsuper AS "isOfSuperuser", has_database_privilege('public', d.oid, 'CONNECT') AS "isPublic",
+    datallowconn AS "isOpen", '${ADMIN}'::regrole IN (SELECT grantee FROM aclexplode(datacl)) AS "isSetUp"
     FROM pg_database d JOIN pg_roles r ON r.oid = datdba WHERE datname = $1`;
 
 /** The accounts that people have created. */
@@ -36,10 +39,24 @@ const OBJECTS = `SELECT kind, name, acl, schema, rolname AS owner, rolsuper FROM
     ) AS o (kind, name, acl, owner, schema, class, id) JOIN pg_roles r ON r.oid = owner JOIN pg_namespace n ON n.oid = schema
     WHERE nspname !~ '^(pg_|information_schema$)' AND NOT EXISTS (SELECT FROM pg_depend WHERE classid = class AND objid = id AND deptype = 'e')`;
 
-/** The objects of one kind on which a role lacks a privilege, by their owner. Of the superuser's, only schemas with others' tables count. */
-const LACKING = `WITH o AS (${OBJECTS}) SELECT owner, string_agg(name, ', ') AS names FROM o WHERE kind = $1
+/**
+ * The objects of one kind on which a role lacks a privilege. Of the superuser's, only schemas with others' tables count. An object has no list
+ * of privileges until its first GRANT or REVOKE.
+ */
+const LACKING = `WITH o AS (${OBJECTS}) SELECT owner, name, acl IS NULL AS "isUntouched" FROM o WHERE kind = $1
     AND (NOT rolsuper OR kind = 'SCHEMA' AND schema IN (SELECT schema FROM o WHERE NOT rolsuper))
-    AND NOT ARRAY(SELECT privilege_type FROM aclexplode(acl) WHERE grantee = $2::regrole) @> $3 GROUP BY owner`;
+    AND NOT ARRAY(SELECT privilege_type FROM aclexplode(acl) WHERE grantee = $2::regrole) @> $3 ORDER BY name`;
+
+interface Lacking extends Record<"owner" | "name", string> {
+    readonly isUntouched: boolean;
+}
+
+/** Has a row if one of these roles has any privilege in the current database. */
+const ANY_PRIVILEGE = `SELECT 1 FROM pg_shdepend JOIN pg_database d ON d.oid = dbid
+    WHERE datname = current_database() AND deptype = 'a' AND refobjid = ANY ($1::regrole[]::oid[]) LIMIT 1`;
+
+/** The roles whose later objects give a role any privilege. */
+const PROVIDING = `SELECT pg_get_userbyid(defaclrole) AS name FROM pg_default_acl, aclexplode(defaclacl) WHERE grantee = $1::regrole`;
 
 const OF_SUPERUSER = `SELECT count(*)::int AS count FROM (${OBJECTS}) AS o WHERE kind = 'TABLE' AND rolsuper`;
 
@@ -65,8 +82,16 @@ export async function createDatabase(job: UsersJob, session: Session, name: stri
         owner: string;
         isOfSuperuser: boolean;
         isPublic: boolean;
+        isOpen: boolean;
+        isSetUp: boolean | null;
     }>(DATABASE, name);
     const database = `DATABASE ${quoteName(name)}`;
+    if (found?.isSetUp && !found.isOpen) {
+        throw new Refused(
+            `an administrator has closed database ${name}, so its privileges cannot be checked. Take it out of quorum:databases and quorum:users, ` +
+                `or run this with quorum sql --admin: ALTER ${database} ALLOW_CONNECTIONS true`,
+        );
+    }
     if (!found) {
         await job.step(`create database ${name}`);
         await createClosed(session, name, owner);
@@ -79,9 +104,11 @@ export async function createDatabase(job: UsersJob, session: Session, name: stri
         }
         await session.rows(`ALTER ${database} OWNER TO ${quoteName(owner)}`);
     }
+    // A REVOKE CONNECT by an administrator stays.
+    if (found?.isSetUp && !found.isPublic) return;
     // By default everybody may connect, and create temporary tables. Accounts that people have created keep both, unless the database is new.
     const own = ["replication", "rewind", "kine", pod.cluster.database];
-    const isInUse = found?.isPublic && (await allowsConnections(session, name));
+    const isInUse = found?.isPublic && found.isOpen;
     const others = isInUse
         ? await session.rows<{ name: string }>(OTHER_ACCOUNTS, [
               ...own,
@@ -94,10 +121,6 @@ export async function createDatabase(job: UsersJob, session: Session, name: stri
         GRANT CONNECT, TEMPORARY ON ${database} TO ${writing.join(", ")};
         ${opening(name)}`);
 }
-
-const allowsConnections = async (session: Session, name: string): Promise<boolean> =>
-    (await session.rows("SELECT oid FROM pg_database WHERE datname = $1 AND datallowconn", name))
-        .length > 0;
 
 /**
  * Gives the roles `read` and `write` their privileges on what exists, and on what the owners create later. `session` is in that database.
@@ -119,32 +142,56 @@ export async function grantPrivileges(job: UsersJob, session: Session, name: str
                 `check its functions and run this in that database as the superuser: REASSIGN OWNED BY ${quoteName(owned.owner)} TO ${quoteName(creators[0]!)}`,
         );
     }
-    for (const level of ["read", "write"] as const) {
-        const role = quoteName(roleOf(pod, name, level));
+    const withheld = await grantOnObjects(job, session, name, creators);
+    const [{ count } = { count: 0 }] = await session.rows<{ count: number }>(OF_SUPERUSER);
+    const ofSuperuser = `Users got no access to the superuser's tables in ${name}, of which there are ${count}: change their owner to ${creators[0]!}`;
+    return users.length > 0 ? [...withheld, ...(count > 0 ? [ofSuperuser] : [])] : [];
+}
+
+/**
+ * The first run covers all objects. Later ones cover only those whose privileges nobody has changed, so a REVOKE stays. One transaction
+ * keeps an interrupted run from looking like a complete one.
+ */
+async function grantOnObjects(
+    { pod }: UsersJob,
+    session: Session,
+    database: string,
+    creators: readonly string[],
+): Promise<string[]> {
+    const levels = (["read", "write"] as const).map(
+        (level) => [level, quoteName(roleOf(pod, database, level))] as const,
+    );
+    const roles = levels.map(([, role]) => role);
+    const isFirst = (await session.rows(ANY_PRIVILEGE, roles)).length === 0;
+    const [statements, withheld]: [string[], string[]] = [[], []];
+    for (const [level, role] of levels) {
+        const providing = await session.rows<{ name: string }>(PROVIDING, role);
+        const added = without(creators, ...providing.map(({ name }) => name)).map(quoteName);
+        const left: string[] = [];
         for (const kind of KINDS) {
             const privileges = PRIVILEGES[level][kind];
             const grant = `GRANT ${privileges.join(", ")} ON`;
-            const lacking = () =>
-                session.rows<{ owner: string; names: string }>(LACKING, kind, role, privileges);
-            await session.rows(
-                `ALTER DEFAULT PRIVILEGES FOR ROLE ${creators.map(quoteName).join(", ")} ${grant} ${kind}S TO ${role}`,
-            );
+            if (added.length > 0)
+                statements.push(
+                    `ALTER DEFAULT PRIVILEGES FOR ROLE ${added.join(", ")} ${grant} ${kind}S TO ${role}`,
+                );
+            const lacking = await session.rows<Lacking>(LACKING, kind, role, privileges);
+            const due = lacking.filter(({ isUntouched }) => isFirst || isUntouched);
             // As their owner, because a name may lead to somebody else's table by now. GRANT runs none of the owner's code.
-            await runEach(
-                session,
-                (await lacking()).map(
-                    ({ owner, names }) =>
-                        `SET LOCAL ROLE ${quoteName(owner)}; ${grant} ${kind} ${names} TO ${role}`,
-                ),
-            );
-            const [left] = await lacking();
-            if (left) throw new Error(`${role} lacks privileges on ${left.names.slice(0, 200)}`);
+            for (const [owner, objects] of Map.groupBy(due, (each) => each.owner)) {
+                const names = objects.map(({ name }) => name).join(", ");
+                statements.push(
+                    `SET LOCAL ROLE ${quoteName(owner)}; ${grant} ${kind} ${names} TO ${role}; RESET ROLE`,
+                );
+            }
+            if (!isFirst)
+                left.push(...lacking.filter((each) => !each.isUntouched).map(({ name }) => name));
         }
+        if (left.length === 0) continue;
+        withheld.push(
+            `The access ${level} lacks privileges on ${listOf(left)} in ${database}, which stays so: to give them, GRANT them to ${role}`,
+        );
     }
-    const [{ count } = { count: 0 }] = await session.rows<{ count: number }>(OF_SUPERUSER);
-    return count > 0 && users.length > 0
-        ? [
-              `Users got no access to the superuser's tables in ${name}, of which there are ${count}: change their owner to ${creators[0]!}`,
-          ]
-        : [];
+    await runEach(session, ["BEGIN", ...statements, "COMMIT"]);
+    return withheld;
 }

@@ -9,12 +9,9 @@ import type { UsersPart } from "../../plans";
 /** The time for Patroni to create or drop a slot, in seconds. It restarts a replica's server to give it one. */
 const SLOT_SECONDS = 120;
 
-const SLOTS = `SELECT slot_name AS name, database, plugin, invalidation_reason IS NOT NULL AS "isLost"
-    FROM pg_replication_slots WHERE slot_type = 'logical' AND slot_name = ANY ($1)`;
+const SLOTS = `SELECT slot_name AS name, database, plugin FROM pg_replication_slots WHERE slot_type = 'logical' AND slot_name = ANY ($1)`;
 
-interface Slot extends Record<"name" | "database" | "plugin", string> {
-    readonly isLost: boolean;
-}
+type Slot = Record<"name" | "database" | "plugin", string>;
 
 /** Resolves when every member that runs has the planned slots, and none that was removed. The result has sentences about the rest. */
 export async function configureSlots(
@@ -48,17 +45,12 @@ export async function configureSlots(
         const differ = `the logical slots of ${member} differ from quorum:logicalDecoding.slots`;
         const found = await job.waitUpTo(SLOT_SECONDS, differ, async () => {
             const rows = await members.rows<Slot>(member, SLOTS, names);
-            return rows.length === wanted.length && rows.every(isPlanned) && rows;
+            return rows.length === wanted.length && rows.every(isPlanned);
         });
         if (!found) {
             throw new Refused(
                 `${differ}. The image may lack a plugin, a long transaction may delay a new slot, or a reader may still use a removed one. ` +
                     `The log of ${member} says which; run pulumi up again when that is fixed.`,
-            );
-        }
-        for (const { name } of found.filter(({ isLost }) => isLost)) {
-            remarks.push(
-                `SLOT ${name} HAS LOST CHANGES on ${member}: give it another name, and let its reader begin again`,
             );
         }
     }

@@ -1,5 +1,6 @@
 // The verbs of PostgreSQL's jobs for users and databases. They log in as the superuser, with the members' certificate and a password.
 
+import { endAll } from "../../../../../pod/jobs/ending";
 import type { UsersJob, UsersVerbs } from "../../../../../pod/jobs/verbs";
 import { onCode } from "../../../../../pod/log";
 import { sleep } from "../../../../../pod/wait";
@@ -7,7 +8,7 @@ import { HIDE_ALL_STATEMENTS, verifierOf } from "../../accounts";
 import { Members, superuserLogin, verifiedLogin } from "../../members";
 import { type Network, withSession } from "../../network";
 import type { UsersPart } from "../../plans";
-import type { Session } from "../../session";
+import { type Session, TOO_MANY_CONNECTIONS } from "../../session";
 import { quoteName, quoteString } from "../../sql";
 import { createDatabase, grantPrivileges } from "./databases";
 import { createExtensions } from "./extensions";
@@ -18,8 +19,7 @@ import { configureSlots } from "./slots";
 /** A user's open transaction can hold a lock for ever. */
 const LOCK_TIMEOUT = "SET lock_timeout = '5s'";
 
-/** The server has checked the password when it finds that all connections are in use. */
-const CODES = { tooManyConnections: "53300", lockNotAvailable: "55P03", deadlock: "40P01" };
+const CODES = { mayNotConnect: "42501", lockNotAvailable: "55P03", deadlock: "40P01" };
 
 /** Only a superuser can change the comment of a role that it has created. */
 const ACCOUNTS = `SELECT rolname AS name, coalesce(shobj_description(oid, 'pg_authid'), '') AS note FROM pg_roles`;
@@ -36,19 +36,30 @@ const PREPARED_BLOCKERS = `SELECT DISTINCT gid, x.database FROM pg_prepared_xact
     JOIN pg_locks held USING (virtualtransaction)
     WHERE held.relation IN ('pg_authid'::regclass, 'pg_db_role_setting'::regclass) AND held.mode = 'RowExclusiveLock'`;
 
-async function refusePrepared(session: Session): Promise<void> {
+/** Why no role can be changed now; `undefined` if nothing is in the way. */
+export async function lockOnRoles(session: Session): Promise<string | undefined> {
     const remedies = (
         await session.rows<Record<"gid" | "database", string>>(PREPARED_BLOCKERS)
     ).map(({ gid, database }) => `ROLLBACK PREPARED ${quoteString(gid)} in database ${database}`);
-    if (remedies.length === 0) return;
-    throw new Error(
-        `prepared transactions lock the roles. Commit them, or run with quorum sql --admin: ${remedies.join("; ")}`,
-    );
+    return remedies.length === 0
+        ? undefined
+        : `prepared transactions lock the roles. Commit them, or run with quorum sql --admin: ${remedies.join("; ")}`;
 }
 
-/** The session of a dropped role has no name any more, but an owner's session keeps its rights. So all of those end too. */
-const disconnection = (user: string): string =>
-    `SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE usename = ${quoteString(user)} OR (usename IS NULL AND usesysid IS NOT NULL)`;
+/** The session of a dropped role has no name any more, but an owner's session keeps its rights. So all of those count too. */
+const SESSIONS = `SELECT pid FROM pg_stat_activity WHERE usename = $1 OR (usename IS NULL AND usesysid IS NOT NULL)`;
+
+const endSessions = (session: Session, user: string): Promise<void> =>
+    endAll(
+        async () => (await session.rows<{ pid: number }>(SESSIONS, user)).map(({ pid }) => pid),
+        (pid) => session.rows("SELECT pg_terminate_backend($1)", pid),
+    );
+
+/** Has a row if the user is a member of all these roles, and has the attribute REPLICATION if it needs that. */
+const HOLDS = `SELECT 1 FROM pg_roles r WHERE rolname = $1 AND (rolreplication OR NOT $3)
+    AND $2::name[] <@ ARRAY(SELECT pg_get_userbyid(roleid) FROM pg_auth_members WHERE member = r.oid)`;
+
+const MAY_LOG_IN = `SELECT 1 FROM pg_roles WHERE rolname = $1 AND rolcanlogin AND coalesce(rolvaliduntil, 'infinity') > now()`;
 
 export function usersVerbs(job: UsersJob<UsersPart>, network: Network): UsersVerbs {
     const { pod } = job;
@@ -80,7 +91,8 @@ export function usersVerbs(job: UsersJob<UsersPart>, network: Network): UsersVer
         inSession(async (session) => {
             const text = [LOCK_ROLES, ...statements].join(";");
             const insist = async () => {
-                await refusePrepared(session);
+                const lock = await lockOnRoles(session);
+                if (lock !== undefined) throw new Error(lock);
                 await endingBlockers(session.rows(text));
             };
             await session.rows(HIDE_ALL_STATEMENTS);
@@ -108,7 +120,7 @@ export function usersVerbs(job: UsersJob<UsersPart>, network: Network): UsersVer
         revoke: async (user) => {
             await change(await inSession((session) => serverRevocations(session, user)));
             // An owner's session could grant the privileges again.
-            await rows(disconnection(user));
+            await inSession((session) => endSessions(session, user));
             for (const database of await inSession((session) =>
                 databasesWithGrants(session, user),
             )) {
@@ -132,11 +144,20 @@ export function usersVerbs(job: UsersJob<UsersPart>, network: Network): UsersVer
                         : `ALTER ROLE ${quoteName(name)} REPLICATION`,
                 ),
             ]),
-        disconnect: async (user, member) => {
-            await rows(disconnection(user), member);
+        holds: ({ name, access, rights }) => {
+            const roles = [
+                ...Object.entries(access).map(([database, level]) => roleOf(pod, database, level)),
+                ...(rights.includes("monitor") ? ["pg_monitor"] : []),
+            ];
+            const values = [name, roles, rights.includes("replication")];
+            return inSession(async (session) => (await session.rows(HOLDS, ...values)).length > 0);
         },
+        isShutOut: (user) =>
+            inSession(async (session) => (await session.rows(MAY_LOG_IN, user)).length === 0),
+        disconnect: (user, member) =>
+            inSession((session) => endSessions(session, user), { member }),
         hasDatabase: async (name) => {
-            const query = `SELECT 1 FROM pg_database WHERE datname = ${quoteString(name)} AND datallowconn`;
+            const query = `SELECT 1 FROM pg_database WHERE datname = ${quoteString(name)} AND (datallowconn OR datacl IS NOT NULL)`;
             return (await rows(query)).length > 0;
         },
         createDatabase: (name) => inSession((session) => createDatabase(job, session, name)),
@@ -152,16 +173,17 @@ export function usersVerbs(job: UsersJob<UsersPart>, network: Network): UsersVer
         setPasswords: (passwords) =>
             change(
                 passwords.map(
-                    ({ user, password }) =>
-                        `ALTER ROLE ${quoteName(user)} LOGIN PASSWORD '${verifierOf(password)}' VALID UNTIL 'infinity'`,
+                    ({ user, password, keepsPrevious }) =>
+                        `ALTER ROLE ${quoteName(user)} PASSWORD '${verifierOf(password)}'${keepsPrevious ? "" : " LOGIN VALID UNTIL 'infinity'"}`,
                 ),
             ),
-        logIn: async (user, password) => {
-            const host = pod.serviceHost();
+        logIn: async (user, password, member) => {
+            const host = pod.hostOf(member);
             const login = verifiedLogin(pod, { host, database: "postgres", user, password });
-            await withSession(network, login, () => Promise.resolve()).catch(
-                onCode(CODES.tooManyConnections),
-            );
+            // The server finds both of these only after it has accepted the password.
+            await withSession(network, login, () => Promise.resolve())
+                .catch(onCode(TOO_MANY_CONNECTIONS))
+                .catch(onCode(CODES.mayNotConnect));
         },
     };
 }
