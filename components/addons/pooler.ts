@@ -41,8 +41,8 @@ const PROCESSES = [
 const REQUESTS = { cpu: "50m", memory: "64Mi" };
 /** Memory limit of each process. It is enough for a thousand TLS clients and their prepared statements. */
 const MEMORY_LIMIT = "256Mi";
-/** As for a member's agent. */
-const FOLLOWING = { cpu: "10m", memory: "96Mi" };
+/** For the containers that write the list of users. They have the memory of a job, because they run the same program. */
+const FOLLOWING = { cpu: "10m", memory: "128Mi" };
 const MAX_CLIENTS = 1000;
 /** A connection ends if its peer has taken no data for this time. Patroni needs about as long to replace a lost primary. */
 const SILENCE_SECONDS = 30;
@@ -169,7 +169,8 @@ export const usersContainer = (
     name,
     ...running(facts, "jobs", `pooler-${name}`, USERS),
     isSidecar: name === "follow",
-    env: clusterEnvironment(facts),
+    // It waits most of the time, like an agent.
+    env: { ...clusterEnvironment(facts), NODE_OPTIONS: "--max-semi-space-size=1" },
     api: true,
     scratch: { [SCRATCH]: PRIVATE },
     resources: FOLLOWING,

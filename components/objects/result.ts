@@ -10,7 +10,6 @@ import { progressHooks } from "../running/progress";
 import type { Running } from "../running/running";
 import { registerAccount } from "./account";
 import type { Cluster } from "./cluster";
-import { planHash } from "./files";
 import { uidOf } from "./identity";
 import { ofUpdate, registerJob } from "./job";
 import { usersHashes } from "./users";
@@ -45,7 +44,7 @@ export function registerResult(cluster: Cluster, { running, jobs, pooler }: Resu
             ...ofUpdate("userPasswords", userPasswords),
             JOB_UIDS: pulumi.all(jobs.map(uidOf)).apply((uids) => uids.join(",")),
             // A server takes its settings when it starts.
-            ...(hasSettings && { PODS: planHash(files.pods) }),
+            ...(hasSettings && { PODS: Object.values(files.pods).join(",") }),
             ...(pooler && { POOLER: pooler }),
         },
         seconds: spec.membershipTimeout + SECONDS_EACH * usersOf(spec).length,

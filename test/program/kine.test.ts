@@ -102,6 +102,7 @@ describe("Kine on any engine", () => {
         expect(before.filter((name) => name.includes("kine"))).toEqual([]);
         const added = result.resources.map(kindAndName).filter((name) => !before.includes(name));
         expect(added.sort()).toEqual([
+            "ConfigMap database-kine-certificates",
             "CronJob database-kine-certificates",
             "Deployment database-kine",
             "Job database-kine-certificates",
@@ -148,6 +149,12 @@ describe("Kine on any engine", () => {
                 resources: ["secrets"],
                 resourceNames: ["orders-kine-certificates", "orders-kine-ca"],
                 verbs: ["get", "patch"],
+            },
+            {
+                apiGroups: [""],
+                resources: ["configmaps"],
+                resourceNames: ["orders-kine-certificates"],
+                verbs: ["patch"],
             },
         ]);
         const account = (kind: string) =>

@@ -41,8 +41,10 @@ describe("the pooler", () => {
         expect(namesOf(plan, "create").sort()).toEqual([
             "database-pooler",
             "database-pooler",
+            "database-pooler-account",
             "database-pooler-budget",
             "database-pooler-ca",
+            "database-pooler-certificates",
             "database-pooler-certificates",
             "database-pooler-certificates",
             "database-pooler-certificates-account",
@@ -52,6 +54,8 @@ describe("the pooler", () => {
             "database-pooler-ingress",
             "database-pooler-instances-service",
             "database-pooler-read-service",
+            "database-pooler-role",
+            "database-pooler-role",
             "database-pooler-service",
         ]);
         expect(namesOf(plan, "update")).toEqual([
@@ -135,11 +139,11 @@ describe("the pooler", () => {
         );
     });
 
-    test("sees the application's password only, because a step before it reads the others", () => {
+    test("has neither the cluster's passwords nor a token, because other containers write its list of users", () => {
         const { containers, initContainers } = pod(result) as Record<string, PropertyMap[]>;
         const mounts = (container: PropertyMap) =>
             (container["volumeMounts"] as PropertyMap[]).map(({ name }) => name);
-        expect(initContainers!.map(mounts).flat()).toContain("credentials");
+        expect(initContainers!.map(mounts).flat()).toContain("api");
         expect(containers!.map(mounts)).toEqual(
             Array(2).fill(["pooler", "certificates", "database", "scratch-pooler"]),
         );

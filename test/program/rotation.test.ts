@@ -45,9 +45,13 @@ describe("another number of credentials.rotate", () => {
         expect(said(next, "error")).toEqual([]);
     });
 
-    test("runs a job, and changes no member", () => {
+    test("runs a job and the comparison, and restarts neither a member nor the pooler", () => {
         const plan = planBetween(first, next);
         expect(namesOf(plan, "create").sort()).toEqual([
+            "database-result",
+            "database-result-account",
+            "database-result-role",
+            "database-result-role",
             "database-rotation",
             "database-rotation",
             "database-rotation-account",
@@ -60,6 +64,7 @@ describe("another number of credentials.rotate", () => {
             "database-kine-password",
         ]);
         expect(namesOf(plan, "update")).not.toContain("database-a-0");
+        expect(namesOf(plan, "update")).not.toContain("database-pooler");
     });
 
     test("is applied when the members are there, and before anything uses a password", () => {
@@ -72,6 +77,13 @@ describe("another number of credentials.rotate", () => {
         for (const user of ["Deployment database-pooler", "Job database-kine-database"]) {
             expect(dependsOnTransitively(next, urn(user), job)).toBe(true);
             expect(dependsOnTransitively(next, urn("Secret database-binding"), job)).toBe(true);
+        }
+    });
+
+    test("is compared when the pooler is ready", () => {
+        for (const before of ["Deployment database-pooler", "Job database-rotation"]) {
+            const [job, other] = ["Job database-result", before].map((each) => named(next, each).urn);
+            expect(dependsOnTransitively(next, job!, other!)).toBe(true);
         }
     });
 
@@ -109,7 +121,7 @@ describe("another number of credentials.rotate", () => {
     });
 });
 
-test("other passwords with the same number replace every instance that has read one", async () => {
+test("other passwords with the same number replace every instance that reads one only at its start", async () => {
     const config = { ...CONFIG, ...ROTATED, addons: '["kine","monitoring","pooler"]' };
     const templatesWith = async (password: string) => {
         const computed = (each: Registration) =>
@@ -128,12 +140,11 @@ test("other passwords with the same number replace every instance that has read 
     const [before, after] = [await templatesWith("the-first"), await templatesWith("the-second")];
     // Kine, its job and its exporter, the pooler, and three exporters.
     expect(before.size).toBe(7);
-    expect([...before.keys()].filter((name) => before.get(name) === after.get(name))).toEqual([]);
+    expect([...before.keys()].filter((name) => before.get(name) === after.get(name))).toEqual(["database-pooler"]);
     expect([...after.values()].join()).not.toContain("the-second");
 });
 
-// That happens when the update that removes the user fails. An instance may have begun without the user meanwhile.
-test("the pooler's instances are replaced when a user returns with the password that it had", async () => {
+test("the pooler's instances are replaced when a user is removed, so that its clients lose their connections", async () => {
     const update = (users: object, previous?: RunResult) =>
         runProgram({
             config: { ...CONFIG, users: JSON.stringify(users) },
@@ -143,7 +154,7 @@ test("the pooler's instances are replaced when a user returns with the password 
         });
     const [shop, both] = [{ shop: READER }, { shop: READER, reports: READER }];
     const first = await update(both);
-    const last = await update(both, await update(shop, first));
+    const last = await update(shop, first);
     const template = (result: RunResult) =>
         inputOf(result, "Deployment database-pooler", "spec.template.metadata");
     expect(template(last)).not.toEqual(template(first));

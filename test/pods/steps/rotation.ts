@@ -34,7 +34,15 @@ export const newPasswords: Step = {
         const before = await logins();
         // After a failover in an earlier step, the update would also move leadership back.
         const primary = await journey.leader();
-        await unnoticed(journey, () => journey.up({ ...nextRotation(journey), primary }));
+        const poolers = async () =>
+            [...(await journey.namespace.uids("replicasets")).keys()].filter((each) => each.startsWith(`${journey.name}-pooler`));
+        const instances = await poolers();
+        await unnoticed(journey, async () => {
+            const { output } = await journey.up({ ...nextRotation(journey), primary });
+            expect(output).toMatch(/done: compared .*these users log in: app, .*reports/);
+        });
+        // The last job has logged in through the pooler, which was not replaced.
+        expect(await poolers()).toEqual(instances);
         // The writer has kept its connections, but its next one needs the new password.
         await journey.withoutWriter(async () => {
             const outputs = JSON.stringify(await journey.outputs());

@@ -3,6 +3,7 @@
 import { addOnServices } from "../../../../plan/names";
 import { listOf } from "../../../../pod/jobs/users";
 import type { ResultJob, ResultVerbs } from "../../../../pod/jobs/verbs";
+import { messageOf } from "../../../../pod/log";
 import { Members, superuserLogin } from "../members";
 import { type Network, withSession } from "../network";
 import type { UserSettings, UsersPart } from "../plans";
@@ -18,6 +19,9 @@ const DATABASES =
 const INVALID_INDEXES = `SELECT indexrelid::regclass::text AS name FROM pg_index JOIN pg_class c ON c.oid = indexrelid
     WHERE NOT indisvalid AND relkind = 'i' AND relnamespace <> 'pg_toast'::regnamespace
     AND indrelid NOT IN (SELECT relid FROM pg_stat_progress_create_index WHERE datname = current_database()) ORDER BY 1`;
+
+/** The pooler has accepted the password when its pool is full, and when an administrator has revoked CONNECT. */
+const AFTER_LOGIN = /Query read timeout|permission denied for database/;
 
 export function resultVerbs(job: ResultJob<UserSettings>, network: Network): ResultVerbs {
     const { pod, plan } = job;
@@ -68,14 +72,11 @@ export function resultVerbs(job: ResultJob<UserSettings>, network: Network): Res
                   ];
         },
         data: async () => [...(await lostSlots()), ...(await invalidIndexes())],
-        logInAtPooler: (user, password, database) =>
-            new Pooler(pod, network).logIn(
-                pod.serviceHost(addOnServices(pod.cluster).pooler.writes),
-                {
-                    user,
-                    password,
-                    database,
-                },
-            ),
+        logInAtPooler: async (user, password, database) => {
+            const host = pod.serviceHost(addOnServices(pod.cluster).pooler.writes);
+            await new Pooler(pod, network).logIn(host, { user, password, database }).catch((error: unknown) => {
+                if (!AFTER_LOGIN.test(messageOf(error))) throw error;
+            });
+        },
     };
 }
