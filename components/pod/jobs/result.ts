@@ -78,7 +78,7 @@ class Comparison {
 
     public summary(): string[] {
         const { plan, record } = this.job;
-        const accepted = without(Object.keys(this.passwords), ...this.shutOut);
+        const accepted = without(Object.keys(this.passwords), ...this.shutOut).sort();
         const results = [
             ...(plan.settings === undefined ? [] : ["the settings are in force"]),
             ...(accepted.length > 0 ? [`these users log in: ${listOf(accepted)}`] : []),
