@@ -220,7 +220,7 @@ function processContainer(
             { name: "pooler", mountPath: CONFIGURATION, readOnly: true },
             { name: "certificates", mountPath: CERTIFICATES, readOnly: true },
             { name: "database", mountPath: DATABASE, readOnly: true },
-            { name: `scratch-${SCRATCH}`, mountPath: PRIVATE, readOnly: true },
+            { name: `scratch-${SCRATCH}`, mountPath: PRIVATE },
         ],
     };
 }
@@ -233,7 +233,8 @@ export function poolerConfiguration(spec: ClusterSpec, host: string, port: numbe
     const settings = {
         listen_addr: "*",
         listen_port: port,
-        unix_socket_dir: "",
+        // For the container that keeps the list of users current.
+        unix_socket_dir: PRIVATE,
         pool_mode: "transaction",
         auth_type: "scram-sha-256",
         auth_file: USERS,

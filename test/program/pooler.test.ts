@@ -99,7 +99,7 @@ describe("the pooler", () => {
           [pgbouncer]
           listen_addr = *
           listen_port = 6432
-          unix_socket_dir = 
+          unix_socket_dir = /run/pooler
           pool_mode = transaction
           auth_type = scram-sha-256
           auth_file = /run/pooler/users.txt

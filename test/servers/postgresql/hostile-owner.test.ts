@@ -4,7 +4,7 @@ import { once } from "node:events";
 import { readFileSync } from "node:fs";
 import { createServer } from "node:https";
 import pg from "pg";
-import { afterAll, afterEach, beforeAll, expect, test } from "vitest";
+import { afterAll, afterEach, beforeAll, expect, onTestFailed, test } from "vitest";
 import { poolerConfiguration, usersContainer } from "../../../components/addons/pooler.js";
 import type { Runner } from "../../../components/pod/runner.js";
 import { adminCreation } from "../../../components/engines/postgresql/pod/accounts.js";
@@ -305,7 +305,7 @@ test("the pooler gives the owner its database, and neither its console nor anoth
         "/quorum/certificates": bench.certificates(`orders-pooler.${namespace}.svc.cluster.local`),
         "/quorum/pooler": bench.newFolder({ "writes.ini": configuration }),
     };
-    await bench.start({
+    const bouncer = await bench.start({
         image: pooler,
         command: ["pgbouncer", "/quorum/pooler/writes.ini"],
         mounts,
@@ -340,6 +340,7 @@ test("the pooler gives the owner its database, and neither its console nor anoth
     const follower = await scripts.start(usersContainer(cluster, "follow"), {
         "/run/pooler": users,
     });
+    onTestFailed(() => console.log(follower.output(), bouncer.output().slice(-3000), bouncer.output().slice(0, 900)));
     const logsIn = (user: string, password: string) => isAllowed(pooled({ user, password }));
     const connected = new pg.Client({ host, ...account, ssl: { rejectUnauthorized: false } });
     await connected.connect();

@@ -1,14 +1,16 @@
-// PgBouncer's list of users, in the pooler's pod. PgBouncer reads that file again when it changes, and its clients stay connected.
+// PgBouncer's list of users, in the pooler's pod. PgBouncer reads that file again on RELOAD, and its clients stay connected.
 //
 // A Secret gets new passwords before the server does, and an update can fail in between. So the list takes them when the primary accepts
 // them. It needs no later step of the update.
 
 import { readFileSync, renameSync, writeFileSync } from "node:fs";
+import { dirname } from "node:path";
 import { decoded } from "../../../../pod/kubernetes";
 import { keepSecret, messageOf, onCode, RoundLog } from "../../../../pod/log";
 import type { Pod } from "../../../../pod/pod";
 import { ADMIN, verifierOf } from "../accounts";
 import { type Network, withSession } from "../network";
+import { POOLER_PORTS } from "../plans";
 import { TOO_MANY_CONNECTIONS } from "../session";
 
 const ROUND_SECONDS = 2;
@@ -26,15 +28,33 @@ export async function writePoolerUsers(pod: Pod, file: string): Promise<void> {
 /** Keeps the list current until the pod ends. */
 export async function followPasswords(pod: Pod, file: string, network: Network): Promise<never> {
     const log = new RoundLog(pod.log);
+    /** Port -> the list that its process has read. */
+    const loaded = new Map<number, string>();
     for (; ; log.endRound()) {
         for (const follow of [followOwn, followUsers]) {
             await follow(pod, file, network).catch((error: unknown) =>
                 log.say(`the passwords stay as they are: ${messageOf(error)}`),
             );
         }
+        const text = readFileSync(file, "utf8");
+        for (const port of Object.values(POOLER_PORTS)) {
+            if (loaded.get(port) === text) continue;
+            await reload(network, dirname(file), port).then(
+                () => loaded.set(port, text),
+                (error: unknown) => log.say(`PgBouncer has not read the list yet: ${messageOf(error)}`),
+            );
+        }
         await pod.clock.sleep(ROUND_SECONDS);
     }
 }
+
+/** On its socket, PgBouncer lets a process with its own user ID into the console without a password. */
+const reload = (network: Network, host: string, port: number) =>
+    withSession(
+        network,
+        { to: "socket", host, port, database: "pgbouncer", user: "pgbouncer", options: "", seconds: 5 },
+        (session) => session.rows("RELOAD"),
+    );
 
 /** The leader changes all of Quorum's accounts in one transaction (agent/leader.ts). The application's may be locked. */
 async function followOwn(pod: Pod, file: string, network: Network): Promise<void> {
