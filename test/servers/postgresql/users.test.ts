@@ -114,23 +114,24 @@ testUsers(POSTGRESQL, (scene) => {
 
     test("a REVOKE on a table or a database stays, and a table that gets its owner later is covered", async () => {
         await scene.run("billing", "billing", ...POSTGRESQL.create("salaries"));
-        await admin(`REVOKE ALL ON salaries FROM quorum_billing_read; REVOKE CONNECT ON DATABASE billing FROM quorum_billing_write;
+        const roles = "quorum_billing_read, quorum_billing_write";
+        await admin(`REVOKE ALL ON salaries FROM quorum_billing_read; REVOKE CONNECT ON DATABASE billing FROM ${roles};
             CREATE TABLE handed (); ALTER TABLE handed OWNER TO quorum_billing_owner`);
         expect(await scene.up()).toContain(
             "The access read lacks privileges on public.salaries in billing, which stays so",
         );
-        expect(await isAllowed(scene.run("reports", "billing", "TABLE salaries"))).toBe(false);
         expect(await isAllowed(scene.run("shop", "billing", "SELECT 1"))).toBe(false);
-        await admin(
-            "GRANT CONNECT ON DATABASE billing TO quorum_billing_write; DROP TABLE salaries",
-        );
+        await admin(`GRANT CONNECT ON DATABASE billing TO ${roles}`);
+        expect(await isAllowed(scene.run("reports", "billing", "TABLE salaries"))).toBe(false);
         for (const user of ["reports", "shop"]) await scene.run(user, "billing", "TABLE handed");
     });
 
     test("a database that an administrator has closed is refused, and stays closed", async () => {
         await admin("ALTER DATABASE our_archive ALLOW_CONNECTIONS false");
         const { output } = await scene.attempt({});
-        expect(await isAllowed(scene.run("billing", "our_archive", "SELECT 1"))).toBe(false);
+        await expect(scene.run("billing", "our_archive", "SELECT 1")).rejects.toThrow(
+            "not currently accepting connections",
+        );
         await admin(
             /REFUSED: an administrator has closed database our_archive.*: (ALTER .* true)/.exec(
                 output,
