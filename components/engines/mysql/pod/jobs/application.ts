@@ -30,16 +30,15 @@ export function createApplication(sql: Sql, pod: Pod, clusterId: string): Promis
     ]);
 }
 
-/** Every update runs these statements on the primary, so that a release can add rights and tables. */
-export async function updateApplication(sql: Sql, { cluster: { database } }: Pod): Promise<void> {
+/** Every update runs these statements on the primary, so that a release can add tables. It grants nothing: a REVOKE by hand stays. */
+export async function updateApplication(sql: Sql): Promise<void> {
     await runAll(sql, [
         "SET lock_wait_timeout=10",
         `CREATE TABLE IF NOT EXISTS quorum.disabled_events
             (event_schema VARCHAR(64), event_name VARCHAR(64), PRIMARY KEY (event_schema, event_name)) COLLATE utf8mb4_bin`,
+        `CREATE TABLE IF NOT EXISTS quorum.enabled_events
+            (event_schema VARCHAR(64), event_name VARCHAR(64), altered DATETIME NOT NULL, PRIMARY KEY (event_schema, event_name)) COLLATE utf8mb4_bin`,
         // The primary's agent keeps this list up to date. But leadership may move before that agent has seen the table.
         LIST_DISABLED_EVENTS,
     ]);
-    // An administrator may have removed the application's user. Then it gets no rights.
-    const users = await sql(`SELECT 1 FROM mysql.user WHERE user = '${database}'`);
-    if (users.length > 0) await runAll(sql, rightsOf(database));
 }

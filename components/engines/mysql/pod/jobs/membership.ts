@@ -34,7 +34,7 @@ export function membershipVerbs(context: Context): MembershipVerbs {
         },
         async finish() {
             await job.change("no primary takes writes", () =>
-                servers.change(job.record.primary, (sql) => updateApplication(sql, job.pod)),
+                servers.change(job.record.primary, updateApplication),
             );
             await refuseChangedSettings(context);
         },
