@@ -13,7 +13,6 @@ import type { Transactions } from "../../../components/engines/mysql/pod/transac
 import { clusterLabels, objectNames } from "../../../components/plan/names.js";
 import { PATHS } from "../../../components/pod/paths.js";
 import { AGENT_PORT } from "../../../components/pod/plans.js";
-import type { Pod } from "../../../components/pod/pod.js";
 import type { Container } from "../../harness/servers/container.js";
 import { Bench, LocalCluster } from "../../harness/servers/pods.js";
 import { Scripts } from "../../harness/servers/scripts.js";
@@ -48,7 +47,8 @@ beforeAll(async () => {
     await sql("CREATE DATABASE app");
     await sql("CREATE DATABASE quorum");
     await sql(`CREATE USER app IDENTIFIED BY '${cluster.password("app")}'`);
-    await updateApplication(sql, { cluster: { database: "app" } } as unknown as Pod);
+    await sql("GRANT ALL ON app.* TO app");
+    await updateApplication(sql);
 });
 afterAll(() => bench.close());
 
@@ -88,6 +88,35 @@ test("the list of disabled events follows ALTER EVENT", async () => {
     expect(await listedAfter("CREATE EVENT app.tick ON SCHEDULE EVERY 1 DAY DO DO 1")).toEqual([]);
     expect(await listedAfter("ALTER EVENT app.tick DISABLE")).toEqual([{ name: "tick" }]);
     expect(await listedAfter("ALTER EVENT app.tick ENABLE")).toEqual([]);
+});
+
+test("a new primary enables the events that were listed as enabled, and none that has changed since", async () => {
+    const create = (name: string, state = "") =>
+        sql(`CREATE EVENT app.${name} ON SCHEDULE EVERY 1 DAY ${state} DO DO 1`);
+    agent!.signal("SIGSTOP");
+    for (const name of ["kept", "stopped"]) await create(name);
+    await tendEvents(sql, "a", quiet);
+    // A replica marks each event in this way, and keeps the time of the primary's statement.
+    await sql(
+        "SET timestamp = UNIX_TIMESTAMP((SELECT altered FROM quorum.enabled_events WHERE event_name = 'kept'))",
+    );
+    await sql("ALTER EVENT app.kept DISABLE ON REPLICA");
+    await sql("SET timestamp = DEFAULT");
+    await sql("ALTER EVENT app.stopped DISABLE ON REPLICA");
+    await create("unlisted", "DISABLE ON REPLICA");
+    await tendEvents(sql, "a", quiet);
+    agent!.signal("SIGCONT");
+    const enabled =
+        "SELECT event_name AS name FROM information_schema.events WHERE status = 'ENABLED' ORDER BY 1";
+    expect(await sql(enabled)).toEqual([{ name: "kept" }, { name: "tick" }]);
+});
+
+test("an update gives the application no right back", async () => {
+    await sql("REVOKE DROP ON app.* FROM app");
+    await updateApplication(sql);
+    expect(await sql("SELECT drop_priv AS drops FROM mysql.db WHERE user = 'app'")).toEqual([
+        { drops: "N" },
+    ]);
 });
 
 test("binary logs are removed from a small disk when every member has applied them", async () => {
