@@ -39,7 +39,8 @@ export const kine: Section = {
                 for (const step of undo.splice(0)) await step();
             };
             atEnd(remove);
-            succeeded(await database.up(WITH_KINE));
+            const allowChanges = engine === "mysql" ? ["trust:kine"] : [];
+            succeeded(await database.up({ ...WITH_KINE, allowChanges }));
             const etcd = await startEtcd();
             undo.push(etcd.stop);
             const stores = [await kineStore(database), new Store("etcd", etcd.clients)] as const;

@@ -182,6 +182,8 @@ export function applyWishes(config: Config, wishes: Wishes): Config {
         if (image && isSimulator(image)) result["quorum:version"] ??= image.split(":").at(-1);
     }
     if (wishes.addon !== undefined) result["quorum:addons"] = [wishes.addon];
+    if (wishes.addon === "kine" && engine === "mysql")
+        result["quorum:allowChanges"] ??= ["trust:kine"];
     if (wishes.platform === "gke" && result["quorum:platform"] !== "gke") {
         Object.assign(result, ON_GKE);
     }

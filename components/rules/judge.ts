@@ -48,7 +48,7 @@ const READ_ELSEWHERE: readonly Override[] = [
 ];
 
 /**
- * Entries without which an image or a setting is refused. They are needed as long as the image or the setting stays, and not
+ * Entries without which an image, a setting or a user is refused. They are needed as long as that stays, and not
  * only in the update that introduces it.
  */
 function standingEntries(wanted: Compared): string[] {
@@ -61,6 +61,11 @@ function standingEntries(wanted: Compared): string[] {
     return [
         ...(doubtOf(engine, image, version) ? [allowance("image", image)] : []),
         ...doubted.map(([name]) => allowance("setting", name)),
+        ...wanted.allowChanges.filter((entry) =>
+            engine
+                .validate({ ...wanted, allowChanges: [] })
+                .some(({ reason }) => reason.includes(`"${entry}"`)),
+        ),
     ];
 }
 

@@ -159,7 +159,7 @@ export function beginningOf(spec: CompleteSpec): string[] {
         `starts from the archive ${urlOf(origin.store, origin.archive)}, as the database was at ${when}. The archive is only read. ${renewed}`,
         ...(origin.trustOwners
             ? [
-                  "with quorum:origin.trustOwners, the log is replayed without a check for ambiguous statements (SECURITY.md).",
+                  "with quorum:origin.trustOwners, the log is replayed with all privileges, and without a check (SECURITY.md).",
               ]
             : []),
     ];

@@ -18,6 +18,7 @@ import { nearest } from "./nearest";
  * - `rehearsal`: the named change is made although its rehearsal has failed, or is required and missing
  * - `room`: members are created although Kubernetes has no room for them; the entry names the members, or what is missing
  * - `setting`: the named server setting is not known to be harmless
+ * - `trust`: on MySQL, `users` or `kine` share a cluster, although one user can gain the others' rights on replicas and in restores
  * - `unfinished`: a change that an incomplete update began is taken back
  * - `version`: a downgrade, or an upgrade that skips a version
  */
@@ -34,6 +35,7 @@ export const OVERRIDES = [
     "rehearsal",
     "room",
     "setting",
+    "trust",
     "unfinished",
     "version",
 ] as const;

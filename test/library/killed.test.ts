@@ -37,7 +37,11 @@ describe("Quorum's program with layout cluster-per-zone", () => {
         const args = {
             ...{ layout: "cluster-per-zone", zones: ["a", "b"], replicas: 2, clusters, access },
             ...{ engine: "mysql", replication: "async", names: { domain: "example.com" } },
-            ...{ users: USERS, storage: { provisioner: "example.com/disks" } },
+            ...{
+                users: USERS,
+                allowChanges: ["trust:users"],
+                storage: { provisioner: "example.com/disks" },
+            },
         };
         stack = await Stack.create(cluster, "zones", { entry: "program", args });
         remote.down.add("zones-b-0");

@@ -347,6 +347,7 @@ describe("a configuration", () => {
                 zones: '["a","b","c"]',
                 context: "here",
                 addons: '["kine"]',
+                allowChanges: '["trust:kine"]',
             },
         });
         const [message] = errorsOf(result);

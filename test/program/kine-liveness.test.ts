@@ -7,7 +7,13 @@ import { inputOf } from "./registered.js";
 let script: string;
 
 beforeAll(async () => {
-    const config = { name: "orders", zones: '["a","b","c"]', engine: "mysql", addons: '["kine"]' };
+    const config = {
+        name: "orders",
+        zones: '["a","b","c"]',
+        engine: "mysql",
+        addons: '["kine"]',
+        allowChanges: '["trust:kine"]',
+    };
     const probe = "spec.template.spec.containers[0].livenessProbe.exec.command[2]";
     script = inputOf(await runProgram({ config }), "Deployment database-kine", probe) as string;
 });

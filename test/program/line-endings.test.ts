@@ -15,7 +15,7 @@ vi.mock("fs", async (load) => {
 });
 
 const ADDONS: Partial<Record<string, object>> = {
-    mysql: { addons: ["kine"] },
+    mysql: { addons: ["kine"], allowChanges: ["trust:kine"] },
     postgresql: { addons: ["kine", "pooler"] },
     yugabytedb: { addons: ["kine"], kine: { image: "registry.example/kine-yugabytedb:0.18.0" } },
 };

@@ -76,7 +76,10 @@ describe("Kine", () => {
         steps: [kine.withoutLogin, ...faults(NEW), kine.largeList],
     });
     journey(older(mysqlGroup, "kine-group"), {
-        features: kine.withKine(PREVIOUS_MYSQL, PREVIOUS_MYSQL.image),
+        features: kine.withKine(
+            { ...PREVIOUS_MYSQL, allowChanges: ["trust:kine"] },
+            PREVIOUS_MYSQL.image,
+        ),
         steps: [
             ...[kine.deletedInstance, kine.underKine(killedPrimary), kine.newKinePassword],
             ...[...faults(NEWER_MYSQL), kine.lostConnections, kine.largeList],

@@ -23,11 +23,13 @@ import {
 import { removalAccess } from "../shared";
 import { exporter } from "./exporter";
 import { differencesQuery } from "./in-force";
-import { type MysqlAgentPlan, type MysqlJobPlan, RUN, SQL_PORT } from "./pod/plans";
+import { type MysqlAgentPlan, type MysqlJobPlan, RESERVED_PORT, RUN, SQL_PORT } from "./pod/plans";
 import { settingRefusal } from "./settings";
+import { trustProblems } from "./trust";
 import { PERMANENT, STORED } from "./pod/stored";
 
 const SQL: Port = { name: "mysql", port: SQL_PORT, scope: "client" };
+const RESERVED: Port = { name: "mysql-admin", port: RESERVED_PORT, scope: "peer" };
 
 const DISK = "/var/lib/mysql";
 /** Directory for temporary files of sorts, index builds and large transactions. The agent empties it before each start of the server. */
@@ -130,6 +132,8 @@ tmpdir = ${TEMPORARY}
 innodb_tmpdir = ${TEMPORARY}
 replica_load_tmpdir = ${TEMPORARY}
 bind_address = 0.0.0.0
+admin_port = ${RESERVED_PORT}
+create_admin_listener_thread = ON
 require_secure_transport = ON
 mysqlx = OFF
 secure_file_priv = NULL
@@ -160,7 +164,9 @@ loose_temptable_use_mmap = ON
 tmp_table_size = ${16 * MIB}
 key_buffer_size = ${MIB}
 table_open_cache = 1000
-${SMALL_SCHEMA}
+${SMALL_SCHEMA}# For the progress of ALTER TABLE.
+performance_schema_consumer_events_stages_current = ON
+
 innodb_buffer_pool_size = ${memory.pool}
 innodb_buffer_pool_chunk_size = ${POOL_UNIT}
 innodb_flush_method = O_DIRECT
@@ -258,7 +264,7 @@ function member(facts: PodFacts, self: Member): MemberPlan {
         sysctls: KEEPALIVE,
         server: {
             data: DISK,
-            ports: [SQL],
+            ports: [SQL, RESERVED],
             // For the administrator's client.
             credentials: true,
             scratch: { run: RUN, ...TMP },
@@ -303,7 +309,7 @@ function validate(spec: CompleteSpec): Problem[] {
         const reason = `begins with ${spec.database}_, so the user ${spec.database} would have all rights in it: choose another name`;
         problems.push({ path: `databases.${name}`, value: name, reason });
     }
-    return problems;
+    return [...problems, ...trustProblems(spec)];
 }
 
 const DEFAULT_VERSION = "9.7.4"; // renovate: mysql
@@ -394,7 +400,7 @@ export const mysql: Engine = {
     container: "mysql",
     user: MYSQL_USER,
     roles: SINGLE_ROLE,
-    ports: () => [SQL],
+    ports: () => [SQL, RESERVED],
     choices: {
         replication: ["group", "async"],
         settings: {
@@ -419,7 +425,7 @@ export const mysql: Engine = {
         { suffix: "-read", ports: [SQL], target: { kind: "ready" } },
     ],
     credentials: [
-        // root@localhost on every member
+        // root@localhost and quorum_admin@% on every member
         { key: "root-password", length: 32 },
         // quorum@%: the membership job
         { key: "admin-password", length: 32 },

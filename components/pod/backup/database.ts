@@ -59,7 +59,7 @@ export interface Replay {
     readonly position: Position;
     /** No later commit is replayed. Default: all are. */
     readonly until?: Time | undefined;
-    /** Whether the log is applied without a check for ambiguous statements (quorum:origin.trustOwners). */
+    /** Whether the log is applied with all privileges, and without a check (quorum:origin.trustOwners). */
     readonly isTrusted?: boolean | undefined;
 }
 

@@ -258,7 +258,7 @@ export const originSchema = z.strictObject({
     /**
      * Says that the database's owners are trusted (SECURITY.md). With `server`, it allows a PostgreSQL database whose objects have several
      * owners. Until the cutover, one of them may be able to read and write the others' tables. With `archive`, MySQL's log is replayed
-     * without a check for ambiguous statements.
+     * with all privileges, and without a check.
      *
      * @default false
      */

@@ -75,6 +75,7 @@ test("an add-on gets its sandbox image, and keeps its other settings", () => {
     expect(applyWishes(config, { addon: "kine" })).toEqual({
         ...checkedIn,
         "quorum:addons": ["kine"],
+        "quorum:allowChanges": ["trust:kine"],
         "quorum:kine": { replicas: 3, image: "localhost/kine:0.18.0" },
     });
 });

@@ -19,6 +19,7 @@ export function allFeatures({ engine }: Subject): Features {
                 without: ALERT_NAMES.filter((alert) => alert.startsWith("QuorumDisk")),
             },
             ...(hasPooler && { pooler: { image: imageFor("pooler") } }),
+            ...(engine === "mysql" && { allowChanges: ["trust:users"] }),
             databases: { billing: {} },
             users: {
                 billing: { access: { billing: "owner" } },

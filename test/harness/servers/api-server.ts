@@ -15,6 +15,9 @@ function merged(old: unknown, patch: unknown): unknown {
     return Object.fromEntries(Object.entries(all).filter(([, value]) => value !== null));
 }
 
+const versionOf = (object: Json | undefined): string | undefined =>
+    (object?.["metadata"] as { resourceVersion?: string } | undefined)?.resourceVersion;
+
 export class ApiServer {
     /** NAMESPACE/KIND/NAME -> the object. */
     public readonly objects = new Map<string, Json>();
@@ -30,6 +33,12 @@ export class ApiServer {
             this.requests.push(`${request.method!} ${key}`);
             text(request).then(
                 (body) => {
+                    if (request.method === "PATCH" && this.isOutdated(key, body)) {
+                        response
+                            .writeHead(409)
+                            .end(JSON.stringify({ kind: "Status", message: "conflict" }));
+                        return;
+                    }
                     const found = this.answer(request.method!, key, body);
                     response.writeHead(found ? 200 : 404);
                     response.end(
@@ -65,8 +74,17 @@ export class ApiServer {
         this.put(`${namespace}/secrets/${name}`, { data: Object.fromEntries(encoded) });
     }
 
+    private isOutdated(key: string, patch: string): boolean {
+        const [named, stored] = [JSON.parse(patch) as Json, this.objects.get(key)].map(versionOf);
+        return named !== undefined && stored !== undefined && named !== stored;
+    }
+
     private answer(method: string, key: string, body: string): Json | undefined {
-        if (method === "PATCH" && this.objects.has(key)) this.put(key, JSON.parse(body) as Json);
+        if (method === "PATCH" && this.objects.has(key)) {
+            const version = versionOf(this.objects.get(key));
+            this.put(key, JSON.parse(body) as Json);
+            if (version) this.put(key, { metadata: { resourceVersion: `${Number(version) + 1}` } });
+        }
         const found = this.objects.get(key);
         if (method === "DELETE") this.objects.delete(key);
         return found;

@@ -130,7 +130,13 @@ export class Archived {
         const cluster = new LocalCluster(bench, engine, changes);
         const archived = new Archived(cluster, store, key);
         archived.options = [...archived.options, ...options];
-        archived.member = await Server.empty(cluster, accountsOf(cluster), ...archived.options);
+        const reserved = engine.name === "mysql" ? [`--admin-address=${cluster.address}`] : [];
+        archived.member = await Server.empty(
+            cluster,
+            accountsOf(cluster),
+            ...archived.options,
+            ...reserved,
+        );
         await archived.member.run(numberedOf(engine).create, "app");
         await archived.startReceiver();
         return archived;

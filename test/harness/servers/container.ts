@@ -14,6 +14,8 @@ export interface ContainerPlan {
     readonly hosts: string;
     readonly env?: Readonly<Record<string, string>>;
     readonly input?: string;
+    /** The file of another network namespace for it. */
+    readonly network?: string | undefined;
 }
 
 export interface Ending {
@@ -74,13 +76,21 @@ export async function startContainer(plan: ContainerPlan): Promise<Container> {
         ],
     ];
     const script = steps.map((words) => words.map(quoted).join(" ")).join(" && ");
-    const child = execa("unshare", ["--mount", "--pid", "--kill-child", "sh", "-c", script], {
-        all: true,
-        buffer: false,
-        reject: false,
-        input: plan.input ?? "",
-        killSignal: "SIGKILL",
-    });
+    const [program, ...words] = [
+        ...(plan.network ? ["nsenter", `--net=${plan.network}`] : []),
+        "unshare",
+    ];
+    const child = execa(
+        program!,
+        [...words, "--mount", "--pid", "--kill-child", "sh", "-c", script],
+        {
+            all: true,
+            buffer: false,
+            reject: false,
+            input: plan.input ?? "",
+            killSignal: "SIGKILL",
+        },
+    );
     let output = "";
     child.all.on("data", (chunk: Buffer) => (output += chunk.toString()));
     const ended = child.then(({ exitCode }) => ({ exitCode, output }));

@@ -49,7 +49,7 @@ import { remove, scratchFolder } from "./scratch.js";
  */
 const PRELOAD = `const { prototype } = require("node:net").Server;
 const { listen } = prototype;
-prototype.listen = function (port) { return listen.call(this, port, process.env.QUORUM_POD_IP); };
+prototype.listen = function (port) { return listen.call(this, port, process.env.LISTEN_ON ?? process.env.QUORUM_POD_IP); };
 const now = performance.now.bind(performance);
 let skipped = 0;
 performance.now = () => now() + skipped;
@@ -100,10 +100,14 @@ export class Bench {
 
     /** Gives names a loopback address of their own, so that their server can have the usual port. */
     public address(...names: readonly string[]): string {
-        const address = `127.${randomInt(1, 255)}.${randomInt(256)}.${randomInt(1, 255)}`;
+        const address = this.newAddress();
         fs.appendFileSync(this.hosts, `${address} ${names.join(" ")}\n`);
         for (const name of names) addresses.set(name, address);
         return address;
+    }
+
+    public newAddress(): string {
+        return `127.${randomInt(1, 255)}.${randomInt(256)}.${randomInt(1, 255)}`;
     }
 
     /** A new folder that the containers' user owns. */

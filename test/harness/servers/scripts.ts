@@ -18,6 +18,7 @@ import { type KinePlan, PLAN_FILE, type UpgradeCheckPlan } from "../../../compon
 import { annotationsOf } from "../../../components/pod/record.js";
 import { recipeFor } from "../../../sandbox/images/index.js";
 import { node } from "../../../sandbox/images/node.js";
+import type { ImageRecipe } from "../../../sandbox/images/recipe.js";
 import type { Container, Ending } from "./container.js";
 import type { LocalCluster } from "./pods.js";
 
@@ -29,7 +30,7 @@ const TIMEOUT = 30;
 
 export class Scripts {
     public readonly facts;
-    private readonly mounts: Mounts;
+    public readonly mounts: Mounts;
 
     public constructor(private readonly cluster: LocalCluster) {
         const { bench, engine, spec } = cluster;
@@ -60,14 +61,20 @@ export class Scripts {
             env,
             program,
             plan,
-        }: Pick<ContainerPlan, "command" | "env" | "program" | "plan">,
+            image,
+            network,
+        }: Pick<ContainerPlan, "command" | "env" | "program" | "plan"> & {
+            image?: string | ImageRecipe | undefined;
+            network?: string;
+        },
         mounts: Mounts = {},
     ): Promise<Container> {
         const { bench, engine, address } = this.cluster;
         const api = await bench.apiAccess();
         return bench.start({
-            image: program ? node : recipeFor(engine.name)!,
+            image: program ? node : typeof image === "object" ? image : recipeFor(engine.name)!,
             command,
+            network,
             mounts: {
                 ...this.mounts,
                 ...api.mounts,

@@ -13,7 +13,12 @@ export const soon = <T>(look: () => T): Soon<T> =>
     expect.poll(look, { timeout: SECONDS * 1000, interval: PAUSE_SECONDS * 1000 });
 
 /** Repeats `look` until it resolves to a true value, also after an error. `log` explains a failure. */
-export async function until(what: string, look: () => unknown, log = () => ""): Promise<void> {
+export async function until(
+    what: string,
+    look: () => unknown,
+    log = () => "",
+    seconds = SECONDS,
+): Promise<void> {
     let cause: unknown;
     const holds = async () => {
         try {
@@ -23,8 +28,8 @@ export async function until(what: string, look: () => unknown, log = () => ""): 
             return false;
         }
     };
-    if (await waitFor({ seconds: SECONDS, every: PAUSE_SECONDS }, holds)) return;
-    throw new Error(`waited ${SECONDS} s for ${what}\n${log()}`, { cause });
+    if (await waitFor({ seconds, every: PAUSE_SECONDS }, holds)) return;
+    throw new Error(`waited ${seconds} s for ${what}\n${log()}`, { cause });
 }
 
 /** A time between the previous write and the next one. */

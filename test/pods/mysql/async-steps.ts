@@ -102,7 +102,10 @@ export const failover: Step = {
             await answers(journey, replica, count, "0");
 
             const { allowChanges } = journey.config;
-            await journey.up({ primary: replica, allowChanges: [`failover:${primary}`] });
+            await journey.up({
+                primary: replica,
+                allowChanges: [...((allowChanges ?? []) as string[]), `failover:${primary}`],
+            });
             journey.config = { ...journey.config, allowChanges };
         });
         for (const member of (await namespace.members()).keys()) {

@@ -3,9 +3,13 @@ import { expect } from "vitest";
 import type { Journey, Step } from "../../harness/pods/journey.js";
 import { eventually } from "../../harness/pods/kubernetes.js";
 
-/** Runs statements on a member, as root. Resolves to the rows. */
+/** Runs statements on a member, as the administrator. Resolves to the rows. */
 export const sql = (journey: Journey, member: string, statements: string): Promise<string> =>
     journey.admin(member, "--batch", "--skip-column-names", "--execute", statements);
+
+/** Runs statements with all privileges. */
+export const asRoot = (journey: Journey, member: string, statements: string): Promise<string> =>
+    journey.admin(member, "--root", "--execute", `SET transaction_read_only = OFF; ${statements}`);
 
 /** Waits until a member gives this answer to a query. */
 export const answers = (journey: Journey, member: string, query: string, answer: string) =>
@@ -50,7 +54,7 @@ export const missingRow: Step = {
             "CREATE TABLE app.lacking (id INT PRIMARY KEY, value INT); INSERT INTO app.lacking VALUES (1, 0)",
         );
         await answers(journey, member, value, "0");
-        await sql(
+        await asRoot(
             journey,
             member,
             "SET sql_log_bin = 0; SET GLOBAL super_read_only = OFF; DELETE FROM app.lacking; SET GLOBAL super_read_only = ON",

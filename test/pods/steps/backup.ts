@@ -250,6 +250,7 @@ export const restored: Step = {
             backup: { store: SANDBOX_STORE, scratch: { className: "sandbox-disk", size: "1Gi" } },
             databases: { billing: {} },
             users: { reports: { access: { app: "read" } } },
+            ...(journey.subject.engine === "mysql" && { allowChanges: ["trust:users"] }),
         };
         await withCopy(journey, config, moment, async (copy, output) => {
             expect(output).toContain("every write that the log has until");

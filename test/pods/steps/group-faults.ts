@@ -76,7 +76,13 @@ export const errantTransactions: Step<FaultSubject> = {
     run: async (journey) => {
         const { namespace } = journey;
         const member = (await journey.followers()).at(-1)!;
-        const asRoot = (statements: string) => journey.admin(member, "--execute", statements);
+        const asRoot = (statements: string) =>
+            journey.admin(
+                member,
+                "--root",
+                "--execute",
+                `SET transaction_read_only = OFF; ${statements}`,
+            );
         const copyAnew = (name: string) =>
             namespace.inside(name, "agent", "node", "/quorum/program/agent.js", "copy-anew");
         await asRoot(

@@ -176,7 +176,8 @@ export const lostConnections: Step = {
     title: "an instance that has lost all its connections to MySQL is restarted",
     run: async (journey) => {
         const execute = async (statements: string) =>
-            (await sqlAsAdmin(journey.name, ["-NB", "--force", "--execute", statements])).stdout;
+            (await sqlAsAdmin(journey.name, ["--root", "-NB", "--force", "--execute", statements]))
+                .stdout;
         const before = await restarts(journey);
         await execute("SET GLOBAL max_prepared_stmt_count = 0");
         const sessions = await execute(

@@ -1,4 +1,5 @@
-// What a restore of MySQL makes of its log. The tests add to one archive, and each restores what it has added.
+// What a restore of MySQL makes of its log, after a base backup without the applier's account, as earlier releases have taken it. The
+// tests add to one archive, and each restores what it has added.
 import { createConnection } from "mysql2/promise";
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
 import { mysql } from "../../../components/engines/mysql/mysql.js";
@@ -143,7 +144,7 @@ test("trustOwners replays it. REPLACE is replayed, and a DELETE of a parent and 
     );
 });
 
-// These ask the check of a restore about the member's own log. Replicas have no such check (SECURITY.md).
+// These ask the check of a restore about the member's own log.
 describe("the last statement is ambiguous in the log of", () => {
     test.each(Object.entries(ATTACKS))("%s", async (_, statements) => {
         const status = await archived.member.run("FLUSH BINARY LOGS; SHOW BINARY LOG STATUS");

@@ -1,6 +1,10 @@
 // Restores and verifications of a whole MySQL archive. archive.test.ts harms archives.
+import { createConnection } from "mysql2/promise";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { mysql } from "../../../components/engines/mysql/mysql.js";
+import { startStatements } from "../../../components/engines/mysql/pod/start-statements.js";
+import { objectNames } from "../../../components/plan/names.js";
+import { annotationsOf } from "../../../components/pod/record.js";
 import { Archived, startStore } from "../../harness/servers/archives.js";
 import { Bench } from "../../harness/servers/pods.js";
 import { instant } from "../../harness/servers/waiting.js";
@@ -10,6 +14,8 @@ let archived: Archived;
 
 beforeAll(async () => {
     archived = await Archived.start(bench, await startStore(bench), mysql);
+    // mysql-replay.test.ts has the base backup of an earlier release, without these.
+    await archived.member.run(startStatements("app"));
     await archived.takeBase();
 });
 afterAll(() => bench.close());
@@ -35,6 +41,52 @@ test("a time outside of the archive is refused, with the recovery window", async
         /REFUSED: s3:\S+ does not reach 2020-01-01T00:00:00Z\. Choose a quorum:origin\.time in 20\S+ to 20/,
     );
     expect(exitCode).not.toBe(0);
+});
+
+test("the log is archived, and a base backup is taken, while applications hold every connection", async () => {
+    const { cluster, member } = archived;
+    const logIn = (user: string, account: string) =>
+        createConnection({
+            socketPath: `${member.sockets}/mysql.sock`,
+            user,
+            password: cluster.password(account),
+            database: "app",
+        });
+    const { namespace } = cluster.spec;
+    bench.api.put(`${namespace}/endpointslices/${objectNames(cluster.spec).record}`, {
+        metadata: { annotations: annotationsOf({ primary: cluster.facts.first.name }) },
+    });
+    await archived.receiver!.kill();
+    const held = [await logIn("app", "app"), await logIn("root", "root")];
+    await held[1]!.query("SET GLOBAL max_connections = 1");
+    try {
+        await expect(member.run("DO 0")).rejects.toThrow("Too many connections");
+        await archived.startReceiver();
+        await held[0]!.query("INSERT INTO numbered VALUES (3)");
+        await archived.catchUp();
+        await archived.takeBase();
+    } finally {
+        await held[1]!.query("SET GLOBAL max_connections = DEFAULT");
+        for (const connection of held) connection.destroy();
+    }
+});
+
+test("the applier replays what users may do, and refuses a statement that needs more unless the owners are trusted", async () => {
+    await archived.member.run(
+        `CREATE DATABASE billing; CREATE USER reports; GRANT SELECT ON billing.* TO reports; CREATE TABLE billing.t (id INT PRIMARY KEY);
+        CREATE DEFINER = reports VIEW billing.v AS TABLE billing.t; INSERT INTO billing.t VALUES (1); DO SLEEP(1); GRANT FILE ON *.* TO reports`,
+        "app",
+    );
+    await archived.catchUp();
+    const query = "TABLE billing.v; SELECT file_priv FROM mysql.user WHERE user = 'reports'";
+    const { output } = await archived.restore();
+    const [, time] =
+        /REFUSED: transaction \S+ needs a privilege that no user has, .* quorum:origin.time (\S+),/.exec(
+            output,
+        ) ?? [];
+    expect(time, output).toBeDefined();
+    expect(await archived.restore({ time: time! }, query)).toMatchObject({ answer: "1,N" });
+    expect(await archived.restore({ trustOwners: true }, query)).toMatchObject({ answer: "1,Y" });
 });
 
 test("a verification fails by the user's query", async () => {

@@ -3,7 +3,12 @@ import { expect, test } from "vitest";
 import { acceptSpec } from "../../../components/rules/accept.js";
 import { refusalLines, refusalOf } from "../refused.js";
 
-const GOOD = { name: "orders", engine: "mysql", zones: ["a", "b", "c"] };
+const GOOD = {
+    name: "orders",
+    engine: "mysql",
+    zones: ["a", "b", "c"],
+    allowChanges: ["trust:users"],
+};
 
 const many = (count: number, valueOf: (name: string) => unknown, prefix = "tenant_") =>
     Object.fromEntries(

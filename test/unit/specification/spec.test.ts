@@ -10,6 +10,7 @@ import {
 import { refusalOf } from "../refused.js";
 
 const good = { name: "orders", engine: "mysql", replication: "async", zones: ["a", "b", "c"] };
+const withKine = { ...good, addons: ["kine"], allowChanges: ["trust:kine"] };
 
 const SHUT = {
     type: "ClusterIP",
@@ -70,19 +71,18 @@ describe("a specification", () => {
     });
 
     test("with the add-on kine has Kine's defaults, and is accepted again unchanged", () => {
-        const { spec } = acceptSpec({ ...good, addons: ["kine"], kine: { replicas: 3 } });
+        const { spec } = acceptSpec({ ...withKine, kine: { replicas: 3 } });
         expect(spec.kine).toEqual({
             image: "rancher/kine:v0.18.0",
             memoryLimit: "2Gi",
             replicas: 3,
         });
-        expect(acceptSpec({ ...good, addons: ["kine"] }).spec.kine?.replicas).toBe(2);
+        expect(acceptSpec(withKine).spec.kine?.replicas).toBe(2);
         expect(acceptSpec(spec).spec).toEqual(spec);
     });
 
     test("with the add-on kine has the settings that Kine needs on MySQL, unless it has its own", () => {
-        const settingsOf = (over: object) =>
-            acceptSpec({ ...good, addons: ["kine"], ...over }).spec.settings;
+        const settingsOf = (over: object) => acceptSpec({ ...withKine, ...over }).spec.settings;
         const lock = { innodb_autoinc_lock_mode: "1" };
         expect(settingsOf({ replication: "async" })).toEqual(lock);
         expect(settingsOf({ replication: "group" })).toEqual({
@@ -105,7 +105,7 @@ describe("a specification", () => {
     });
 
     test("takes another release of Kine only by its digest", () => {
-        const withImage = (image: string) => ({ ...good, addons: ["kine"], kine: { image } });
+        const withImage = (image: string) => ({ ...withKine, kine: { image } });
         for (const tag of [
             ":v0.16.4",
             ":v0.16.7",
@@ -142,7 +142,7 @@ describe("a specification", () => {
             ],
         ],
         [
-            { addons: ["kine", "kine"], database: "kine" },
+            { addons: ["kine", "kine"], database: "kine", allowChanges: ["trust:kine"] },
             [
                 '  quorum:addons = ["kine","kine"]: names an add-on twice',
                 '  quorum:database = "kine": is the name of Kine\'s own database and user: choose another',

@@ -11,6 +11,9 @@ import { quoteString } from "./sql";
 export const FOR_MACHINES =
     "PASSWORD EXPIRE NEVER PASSWORD HISTORY 0 PASSWORD REUSE INTERVAL 0 DAY";
 
+/** The account of the members' applier, and of `quorum sql --admin` (applier.ts). */
+export const ADMIN_USER = "quorum_admin";
+
 /** The account that applies the changes of a migration (backup/migration/applier.ts). */
 export const APPLIER_USER = "quorum_origin";
 
@@ -47,12 +50,6 @@ GRANT SELECT ON performance_schema.* TO clone@'%';
         write("");
     }
 }
-
-/** Each server runs these statements before it accepts connections. So they also apply to accounts of a copy, and to expired ones. */
-export const startStatements = (application: string): string => `SET sql_log_bin=0;
-ALTER USER IF EXISTS root@localhost, quorum@'%', replication@'%', clone@'%' WITH MAX_USER_CONNECTIONS 100000 ${FOR_MACHINES};
-ALTER USER IF EXISTS '${application}'@'%' ${FOR_MACHINES};
-`;
 
 /** Handles the error of RETAIN CURRENT PASSWORD for an empty password. Every user can give itself one. */
 export const ifPasswordIsEmpty = (instead: () => Promise<unknown>) =>

@@ -3,7 +3,7 @@
 import { lookup } from "node:dns/promises";
 import { connect } from "node:net";
 import { within } from "../../../pod/wait";
-import { DriverConnection, type Sql } from "./sql";
+import { DriverConnection, errorNumber, type Sql } from "./sql";
 
 export interface Session {
     /** A statement without a time limit waits as long as the server takes. */
@@ -17,10 +17,15 @@ export interface Login {
     readonly password: string;
 }
 
-/** `authority` is the certificate of the members' CA. */
+/** `authority` is the certificate of the members' CA. With `address`, the host's name is only verified, and not looked up. */
 export type Destination =
     | { readonly socketPath: string }
-    | { readonly host: string; readonly port: number; readonly authority: string };
+    | {
+          readonly host: string;
+          readonly port: number;
+          readonly authority: string;
+          readonly address?: string;
+      };
 
 /** The way to the servers. Tests have an imitation. */
 export interface Network {
@@ -43,6 +48,11 @@ export const SESSION =
     "transaction_read_only=OFF, max_execution_time=0, sql_big_selects=ON, session_track_system_variables=''";
 /** For a session that only asks. Otherwise a new primary delays its queries until it has applied the backlog of the previous one. */
 export const ASKING_SESSION = `${SESSION}, group_replication_consistency='EVENTUAL'`;
+
+const TOO_MANY_CONNECTIONS = 1040;
+
+/** Whether applications hold every connection of a server. Its reserved port still lets Quorum's accounts in. */
+export const isCrowded = (error: unknown): boolean => errorNumber(error) === TOO_MANY_CONNECTIONS;
 
 /** Runs `work` in a session, and logs out. `seconds` is the time limit of each statement that has none of its own. */
 export async function using<T>(
@@ -70,7 +80,7 @@ async function connectTo(to: Destination, login: Login): Promise<Connection> {
     if ("socketPath" in to) return new Connection(connect(to.socketPath), { ...to, ...login });
     const { host, port, authority } = to;
     const ssl = { ca: authority, rejectUnauthorized: true, verifyIdentity: true };
-    const socket = connect({ host: await addressOf(host), port, noDelay: true });
+    const socket = connect({ host: to.address ?? (await addressOf(host)), port, noDelay: true });
     const connection = new Connection(socket, { host, port, ssl, ...login });
     const late = setTimeout(() => connection.end(), LIMIT.connect * 1000);
     for (const event of ["connect", "close"]) socket.once(event, () => clearTimeout(late));

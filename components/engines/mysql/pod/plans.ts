@@ -1,6 +1,8 @@
 // What MySQL's definition tells its agents and jobs, and the constants that both sides use.
 
 export const SQL_PORT = 3306;
+/** The port of the administrative interface. Only Quorum's accounts may use it, and max_connections does not apply. scripts/client.sh has it too. */
+export const RESERVED_PORT = 33062;
 
 /** A member that is more than this many seconds behind leaves the Service for reads. */
 export const MAX_LAG_SECONDS = 30;

@@ -1,6 +1,7 @@
 // The queries by which agents and jobs see servers. Their answers become the typed values of state.ts.
 
 import { memberAt } from "../../../pod/pod";
+import { REFUSALS } from "./applier";
 import type { Sql } from "./sql";
 import { MAX_LAG_SECONDS } from "./plans";
 import type { Channel, GroupState, Place, Server } from "./state";
@@ -33,9 +34,9 @@ export async function placeOf(sql: Sql): Promise<Place> {
 
 /**
  * Errors that say that the server lacks a database, a table, a column or a row. Other errors say that something exists already: then this
- * server may have the only copy of it, and a person must decide.
+ * server may have the only copy of it, and a person must decide. A server also lacks what its applier has refused.
  */
-const LACKS_SOMETHING = "1008, 1032, 1049, 1051, 1054, 1091, 1146";
+const LACKS_SOMETHING = [1008, 1032, 1049, 1051, 1054, 1091, 1146, ...REFUSALS].join();
 
 /** The channels by which a member follows its primary. */
 export const OWN_CHANNELS = "'', 'group_replication_applier'";

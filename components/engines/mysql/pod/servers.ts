@@ -2,9 +2,9 @@
 
 import type { Pod } from "../../../pod/pod";
 import type { Changes } from "../../../pod/record";
-import { ASKING_SESSION, type Login, type Network, SESSION, using } from "./connection";
+import { ASKING_SESSION, isCrowded, type Login, type Network, SESSION, using } from "./connection";
 import { errorNumber, runAll, type Sql } from "./sql";
-import { SQL_PORT } from "./plans";
+import { RESERVED_PORT, SQL_PORT } from "./plans";
 import { serverOf } from "./queries";
 import type { Server } from "./state";
 
@@ -18,6 +18,8 @@ type Work<T> = (sql: Sql) => Promise<T>;
 export const STATEMENT_SECONDS = 15;
 
 const ACCESS_DENIED = 1045;
+/** The reserved port refuses other accounts with this error, after it has accepted their password. */
+const LACKS_PRIVILEGE = 1227;
 
 /** Whether a server runs, and has refused the password. */
 export const isDenied = (error: unknown): boolean => errorNumber(error) === ACCESS_DENIED;
@@ -75,6 +77,8 @@ export class Servers {
     public acceptsLogin(target: Target): Promise<boolean> {
         return this.ask(target, () => Promise.resolve(true)).catch((error: unknown) => {
             if (isDenied(error)) return false;
+            if (isCrowded(error) && errorNumber((error as Error).cause ?? {}) === LACKS_PRIVILEGE)
+                return true;
             throw error;
         });
     }
@@ -95,11 +99,23 @@ export class Servers {
         return { primary, ...(address !== undefined && { address }) };
     }
 
+    /** Takes the reserved port of a server that has no free connection. The Service for writes does not lead there. */
     private async open(target: Target, first: string, seconds: number) {
         const { pod } = this;
-        const host = target === WRITE_SERVICE ? pod.serviceHost() : pod.hostOf(target);
-        const to = { host, port: SQL_PORT, authority: pod.certificate("ca.crt") };
+        const authority = pod.certificate("ca.crt");
         const login = this.login ?? { user: "quorum", password: pod.password("admin-password") };
-        return this.network.open(to, login, first, seconds);
+        const at = (host: string, port: number) =>
+            this.network.open({ host, port, authority }, login, first, seconds);
+        const reserved = async () => {
+            const member = target === WRITE_SERVICE ? (await pod.records.read()).primary : target;
+            return at(pod.hostOf(member), RESERVED_PORT);
+        };
+        const host = target === WRITE_SERVICE ? pod.serviceHost() : pod.hostOf(target);
+        return at(host, SQL_PORT).catch(async (error: unknown) => {
+            if (!isCrowded(error)) throw error;
+            return reserved().catch((cause: unknown) => {
+                throw isDenied(cause) ? cause : Object.assign(error as Error, { cause });
+            });
+        });
     }
 }

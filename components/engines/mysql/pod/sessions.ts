@@ -3,7 +3,7 @@
 // No query reads information_schema.processlist or innodb_trx. Both fail with error 3854 while any client runs a statement with binary data
 // or an emoji [measured: 9.7.4].
 
-import { APPLIER_USER } from "./accounts";
+import { ADMIN_USER, APPLIER_USER } from "./accounts";
 import type { Sql } from "./sql";
 import { textsOf } from "./queries";
 
@@ -15,7 +15,7 @@ export interface Process {
 }
 
 const OWN_USERS = [
-    ...["root", "quorum", "replication", "clone", APPLIER_USER],
+    ...["root", "quorum", "replication", "clone", ADMIN_USER, APPLIER_USER],
     ...["system user", "event_scheduler"],
 ];
 

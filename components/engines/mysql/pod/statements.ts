@@ -3,12 +3,20 @@
 import type { Pod } from "../../../pod/pod";
 import { type Clock, waitFor } from "../../../pod/wait";
 import { quoteString, runAll, type Sql } from "./sql";
-import { SQL_PORT } from "./plans";
-import { formatTransactions, type Transactions } from "./transactions";
+import { AS_GROUP_APPLIER, canLimitApplier } from "./applier";
+import { RESERVED_PORT, SQL_PORT } from "./plans";
+import { serverOf } from "./queries";
+import { formatTransactions, includes, type Transactions } from "./transactions";
 
 /** The file with the certificate of the members' CA, as a value in a statement. */
 export const authorityFile = ({ paths }: Pod): string =>
     quoteString(`${paths.certificates}/ca.crt`);
+
+/** The port by which servers replicate from this one, and copy it. A pod of an earlier release has no reserved port. */
+export const portOf = async (sql: Sql): Promise<number> =>
+    (await sql("SELECT 1 FROM DUAL WHERE @@admin_address <> ''")).length > 0
+        ? RESERVED_PORT
+        : SQL_PORT;
 
 export const replicationAccount = (pod: Pod): string =>
     `SOURCE_USER='replication', SOURCE_PASSWORD=${quoteString(pod.password("replication-password"))}`;
@@ -22,20 +30,56 @@ export const recoveryAccount = (pod: Pod): string =>
 
 /**
  * Prepares a server for its group. MySQL's own protocol asks for a password and verifies the other server. The default, XCOM, accepts every
- * client that can reach its port.
+ * client that can reach its port. The others reach this server by its reserved port, if it has one: a job also starts the group of an
+ * earlier release's pods.
  */
-export const groupSettings = (pod: Pod, member: string, group: string): string[] =>
-    [
+export async function prepareGroup(
+    sql: Sql,
+    pod: Pod,
+    member: string,
+    group: string,
+): Promise<void> {
+    const isCurrent = (await portOf(sql)) === RESERVED_PORT;
+    const address = `'${pod.hostOf(member)}:${isCurrent ? RESERVED_PORT : SQL_PORT}'`;
+    const settings = [
         "communication_stack='MYSQL'",
-        `local_address='${pod.hostOf(member)}:${SQL_PORT}'`,
+        `local_address=${address}`,
+        `advertise_recovery_endpoints=${isCurrent ? address : "'DEFAULT'"}`,
         `recovery_ssl_ca=${authorityFile(pod)}`,
         "recovery_ssl_verify_server_cert=ON",
         `group_name=${quoteString(group)}`,
-    ].map((setting) => `SET GLOBAL group_replication_${setting}`);
+    ];
+    for (const setting of settings) await sql(`SET GLOBAL group_replication_${setting}`);
+    await sql(recoveryAccount(pod));
+    if (!isCurrent || !(await canLimitApplier(sql))) return;
+    await sql(
+        `CHANGE REPLICATION SOURCE TO ${AS_GROUP_APPLIER} FOR CHANNEL 'group_replication_recovery'`,
+    );
+    if ((await sql(GROUP_HAS_GROUP_APPLIER)).length === 0) await giveGroupApplier(sql);
+}
+
+const OF_GROUP = "FOR CHANNEL 'group_replication_applier'";
+const GROUP_HAS_GROUP_APPLIER = `SELECT 1 FROM performance_schema.replication_applier_configuration
+    WHERE channel_name = 'group_replication_applier' AND privilege_checks_user IS NOT NULL`;
+const GROUP_CHANNEL =
+    "SELECT 1 FROM performance_schema.replication_applier_status WHERE channel_name = 'group_replication_applier'";
+const BACKLOG_SECONDS = 60;
+
+/** The change deletes the channel's relay log, which may have the only copy of acknowledged writes. So that is applied first. */
+async function giveGroupApplier(sql: Sql): Promise<void> {
+    const { executed, held } = await serverOf(sql);
+    if (!includes(executed, held)) {
+        await sql(`START REPLICA SQL_THREAD ${OF_GROUP}`);
+        await catchUp(sql, held, BACKLOG_SECONDS);
+    }
+    if ((await sql(`${GROUP_CHANNEL} AND service_state = 'ON'`)).length > 0)
+        await sql(`STOP REPLICA SQL_THREAD ${OF_GROUP}`);
+    await sql(`CHANGE REPLICATION SOURCE TO ${AS_GROUP_APPLIER} ${OF_GROUP}`);
+}
 
 /** Starts a group that others can join. The caller has made sure that there is no other group. */
 export async function startGroup(sql: Sql, pod: Pod, member: string, group: string): Promise<void> {
-    await runAll(sql, [...groupSettings(pod, member, group), recoveryAccount(pod)]);
+    await prepareGroup(sql, pod, member, group);
     await sql("SET GLOBAL group_replication_bootstrap_group=ON");
     await sql("START GROUP_REPLICATION").finally(() =>
         sql("SET GLOBAL group_replication_bootstrap_group=OFF"),

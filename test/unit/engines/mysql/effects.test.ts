@@ -18,6 +18,7 @@ import { MARK, parseTransactions } from "../../../../components/engines/mysql/po
 import { Authority } from "../../../../sandbox/test/authority.js";
 import { PROTOCOLS, RogueServer } from "../../../harness/pods/rogue-server.js";
 import { GIB, ID } from "./given.js";
+import { B } from "../../pod/scene.js";
 import { MysqlScene } from "./scene.js";
 
 /** Runs `work` with answers by a part of the statement. Resolves to the statements that are no queries. */
@@ -49,15 +50,15 @@ describe("steps", () => {
     test.each<[ServerStep, RegExp]>([
         [
             { do: "join the group", name: ID, seeds: ["a", "b"] },
-            /bootstrap_group=OFF;.*_stack='MYSQL';.*ssl_ca='\S+ca.crt';.*verify_server_cert=ON;.*seeds='a.shop.svc.cluster.local:3306,b.shop.svc.cluster.local:3306';.*PASSWORD='it\\'s'.*; START/,
+            /bootstrap_group=OFF;.*_stack='MYSQL';.*ssl_ca='\S+ca.crt';.*verify_server_cert=ON;.*PASSWORD='it\\'s'.*seeds='a.shop.svc.cluster.local:33062,b.shop\S+:33062,a.shop\S+:3306,b.shop\S+:3306'; START/,
         ],
         [
-            { do: "follow", primary: "b" },
-            /SOURCE_HOST='b.shop.svc.cluster.local'.*SOURCE_SSL_CA='\S+ca.crt', SOURCE_SSL_VERIFY_SERVER_CERT=1/,
+            { do: "follow", primary: B },
+            /SOURCE_HOST='orders-b-0.shop.svc.cluster.local'.*SOURCE_SSL_CA='\S+ca.crt', SOURCE_SSL_VERIFY_SERVER_CERT=1/,
         ],
         [
-            { do: "copy", donor: "b" },
-            /clone_ssl_ca='\S+ca.crt'; CLONE INSTANCE FROM clone@'b.shop.svc.cluster.local'.* REQUIRE SSL/,
+            { do: "copy", donor: B },
+            /clone_ssl_ca='\S+ca.crt'; CLONE INSTANCE FROM clone@'orders-b-0.shop.svc.cluster.local'.* REQUIRE SSL/,
         ],
     ])(
         "the server verifies the other one before it sends a password: %j",
@@ -127,7 +128,7 @@ describe("scheduled events", () => {
         collation: "latin1_bin",
     };
     const tended = (isReadOnly: number, ...marked: object[]) =>
-        changesOf({ read_only: [{ isReadOnly }], SIDE_DISABLED: marked }, (sql) =>
+        changesOf({ read_only: [{ isReadOnly }], isProtected: marked }, (sql) =>
             tendEvents(sql, "a", quiet),
         );
 
@@ -143,13 +144,19 @@ describe("scheduled events", () => {
         ]);
         expect(statements.slice(1, 3)).toEqual([
             "LOCK INSTANCE FOR BACKUP",
-            "SET character_set_client=latin1, collation_connection=latin1_bin",
+            "SET character_set_client=latin1, collation_connection=latin1_bin, sql_log_bin=ON",
         ]);
-        expect(statements.at(-2)).toContain("INSERT INTO quorum.disabled_events");
+        expect(statements.at(-4)).toContain("INSERT INTO quorum.disabled_events");
+    });
+
+    test("of root are enabled outside of the log, because no applier may change them", async () => {
+        expect(await tended(0, { ...event, isProtected: 1 })).toContainEqual(
+            expect.stringMatching(/sql_log_bin=OFF$/),
+        );
     });
 
     test("are left alone while the cluster follows another server", async () => {
-        const answers = { read_only: [{ isReadOnly: 0 }], SIDE_DISABLED: [event] };
+        const answers = { read_only: [{ isReadOnly: 0 }], isProtected: [event] };
         const following = { ...answers, "quorum.origin": [{ authority: "" }] };
         expect(await changesOf(following, (sql) => tendEvents(sql, "a", quiet))).toEqual([]);
     });

@@ -101,12 +101,22 @@ describe("a rotation of passwords", () => {
     const USERS = ["root", "quorum", "replication", "clone", "app"];
     const KEYS = ACCOUNTS.map((account) => `${account}-password`);
 
+    const keyOf = (member: string, user: string) => (user === "app" ? user : `${member} ${user}`);
+
     /** Servers whose accounts have two passwords, the newest first. */
     class Cluster extends MysqlScene {
-        public readonly accounts = new Map(
-            USERS.map((user, at) => [user, [`${KEYS[at]!}-1`, `${KEYS[at]!}-0`]]),
+        /** The application's account is replicated, and each server has the others by itself. */
+        public readonly accounts = new Map<string, string[]>(
+            [A, B, C].flatMap((member) =>
+                USERS.map(
+                    (user, at) =>
+                        [keyOf(member, user), [`${KEYS[at]!}-1`, `${KEYS[at]!}-0`]] as [
+                            string,
+                            string[],
+                        ],
+                ),
+            ),
         );
-        public behind = "";
         /** The changes of the accounts and of the Secret. The job loses all connections after `life` of them. */
         public changes: string[] = [];
         public life = Infinity;
@@ -120,9 +130,12 @@ describe("a rotation of passwords", () => {
             );
             this.imitation.accepts = ({ user, password }, member) =>
                 this.changes.length < this.life &&
-                this.accounts.get(user)!.includes(password) &&
-                (member !== this.behind || password.endsWith("-1"));
-            this.imitation.on(A, /^ALTER USER/, (statement) => this.alter(statement));
+                this.accounts.get(keyOf(member, user))!.includes(password);
+            for (const member of [A, B, C])
+                this.imitation.on(member, /^ALTER USER/, (statement) =>
+                    this.alter(member, statement),
+                );
+            this.imitation.on(A, /GET_LOCK/, [{ isHeld: 1 }]);
             this.api.before = ({ method, kind }) => {
                 if (this.changes.length >= this.life) throw new Error("the job's pod is lost");
                 if (method === "PATCH" && kind === "secrets") this.changes.push("Secret");
@@ -143,7 +156,9 @@ describe("a rotation of passwords", () => {
         /** Whether the servers accept all passwords in the Secret. */
         public get letsPodsIn(): boolean {
             return USERS.every((user, at) =>
-                this.accounts.get(user)!.includes(this.secret[KEYS[at]!]!),
+                [A, B, C].every((member) =>
+                    this.accounts.get(keyOf(member, user))!.includes(this.secret[KEYS[at]!]!),
+                ),
             );
         }
 
@@ -160,33 +175,38 @@ describe("a rotation of passwords", () => {
             );
         }
 
-        private alter(statement: string): [] {
-            if (/REPLACE '([^']+)'/.exec(statement)![1] !== this.accounts.get("quorum")![0]) {
+        private alter(member: string, statement: string): [] {
+            const [, replaced] = /REPLACE '([^']+)'/.exec(statement) ?? [];
+            if (replaced && replaced !== this.accounts.get(keyOf(member, "quorum"))![0]) {
                 throw serverError(3891, "Incorrect current password");
             }
             const each =
                 /'?(\w+)'?@\S+ IDENTIFIED BY '([\w-]{32})'( REPLACE '\S+')? RETAIN CURRENT PASSWORD/g;
-            for (const [, user, next] of statement.matchAll(each))
-                this.accounts.set(user!, [next!, this.accounts.get(user!)![0]!]);
-            this.changes.push("accounts");
+            for (const [, user, next] of statement.matchAll(each)) {
+                const passwords = this.accounts.get(keyOf(member, user!));
+                passwords?.splice(0, 2, next!, passwords[0]!);
+            }
+            this.changes.push(replaced ? member : "app");
             return [];
         }
     }
 
-    test.each([1, 2, 3, Infinity])(
+    test.each([1, 2, 3, 4, 5, 6, Infinity])(
         "keeps every password in use valid if the job dies after %d changes, and the next completes it",
         async (life) => {
             const cluster = Object.assign(new Cluster(), { life });
             await cluster.rotate();
-            expect(cluster.changes).toHaveLength(Math.min(life, 3));
+            expect(cluster.changes).toHaveLength(Math.min(life, 6));
             expect(cluster.letsPodsIn).toBe(true);
             cluster.life = Infinity;
             const { hasSucceeded, output } = await cluster.rotate();
             expect(hasSucceeded).toBe(true);
-            expect(cluster.changes).toEqual(["Secret", "accounts", "Secret"]);
-            expect([...cluster.accounts.values()]).toEqual(
-                KEYS.map((key) => [cluster.secret[key], `${key}-1`]),
-            );
+            expect(cluster.changes).toEqual(["Secret", "app", A, B, C, "Secret"]);
+            for (const member of [A, B, C]) {
+                expect(USERS.map((user) => cluster.accounts.get(keyOf(member, user)))).toEqual(
+                    KEYS.map((key) => [cluster.secret[key], `${key}-1`]),
+                );
+            }
             expect(new Set([...cluster.accounts.values()].flat()).size).toBe(10);
             expect(cluster.secret["rotated"]).toBe("2");
             expect(output).not.toMatch(/-Aa1|\[password\]/);
@@ -210,7 +230,8 @@ describe("a rotation of passwords", () => {
     });
 
     test("gives pods no password that a member behind does not know yet", async () => {
-        const cluster = Object.assign(new Cluster(), { behind: C });
+        const cluster = new Cluster();
+        cluster.imitation.set(C, { executed: "" });
         expect((await cluster.rotate()).output).toContain(
             `REFUSED: ${C} does not take the new passwords`,
         );

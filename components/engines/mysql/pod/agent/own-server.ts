@@ -4,9 +4,16 @@ import { closeSync, constants, writeSync } from "node:fs";
 import { type Markers, markersIn } from "../../../../pod/agent/markers";
 import type { Member } from "../../../../pod/agent/member";
 import { openShared } from "../../../../pod/shared-files";
-import { ASKING_SESSION, type Network, SESSION, type Session, using } from "../connection";
+import {
+    ASKING_SESSION,
+    isCrowded,
+    type Network,
+    SESSION,
+    type Session,
+    using,
+} from "../connection";
 import { errorNumber, type Sql } from "../sql";
-import type { MysqlAgentPlan } from "../plans";
+import { type MysqlAgentPlan, RESERVED_PORT } from "../plans";
 import { Servers } from "../servers";
 
 /** The time limit of a login and of a query, in seconds. A busy machine delays the server. */
@@ -87,11 +94,18 @@ export class OwnServer {
         this.files.remove("starting");
     }
 
+    /** The socket comes first, because it needs no valid certificate. */
     private async open(first: string): Promise<Session> {
-        const { pod, plan } = this.member;
+        const { pod, plan, name, ip: address } = this.member;
         const login = { user: "root", password: pod.password("root-password") };
         const to = { socketPath: `${plan.own.run}/mysqld.sock` };
-        return this.network.open(to, login, first, QUERY_SECONDS);
+        return this.network.open(to, login, first, QUERY_SECONDS).catch((error: unknown) => {
+            if (!isCrowded(error)) throw error;
+            const [host, authority] = [pod.hostOf(name), pod.certificate("ca.crt")];
+            const admin = { user: "quorum", password: pod.password("admin-password") };
+            const reserved = { host, address, port: RESERVED_PORT, authority };
+            return this.network.open(reserved, admin, first, QUERY_SECONDS);
+        });
     }
 
     private async noted<T>(request: Promise<T>): Promise<T> {

@@ -2,22 +2,26 @@
 
 import { TimeLimitError } from "../../../../pod/wait";
 import { quoteString, runAll, type Sql } from "../sql";
+import { AS_APPLIER, canLimitApplier } from "../applier";
+import { whileAccountsRest } from "../joining";
 import { markOpened } from "../marks";
-import { ROUTING_SECONDS, SQL_PORT } from "../plans";
+import { RESERVED_PORT, ROUTING_SECONDS, SQL_PORT } from "../plans";
 import { placeOf } from "../queries";
 import { disconnect, isClient } from "../sessions";
 import {
     authorityFile,
     catchUp,
     closeForWrites,
-    groupSettings,
     makePrimary,
+    portOf,
+    prepareGroup,
     recoveryAccount,
     replicationAccount,
     startGroup,
 } from "../statements";
 import type { Step } from "./decide/steps";
 import { forgetUuid } from "./disk";
+import { listEvents } from "./events";
 import type { OwnServer } from "./own-server";
 import { checkSuccessor, closeForSuccessor } from "./successor";
 
@@ -55,7 +59,7 @@ export async function perform(step: ServerStep, sql: Sql, own: OwnServer): Promi
     const run = (...statements: string[]) => runAll(sql, statements);
     switch (step.do) {
         case "copy":
-            return copy(sql, own, pod.hostOf(step.donor));
+            return copy(sql, own, step.donor);
         case "open for writes":
             return openForWrites(sql, plan.own.isGroup);
         case "close for writes":
@@ -65,19 +69,20 @@ export async function perform(step: ServerStep, sql: Sql, own: OwnServer): Promi
             await run(...BEFORE_GROUP);
             return startGroup(sql, pod, name, step.name);
         case "join the group": {
-            const seeds = step.seeds.map((seed) => `${pod.hostOf(seed)}:${SQL_PORT}`).join(",");
-            return run(
-                ...BEFORE_GROUP,
-                ...groupSettings(pod, name, step.name),
-                `SET GLOBAL group_replication_group_seeds='${seeds}'`,
-                recoveryAccount(pod),
-                "START GROUP_REPLICATION",
+            // A pod of an earlier release has no reserved port. The server would not recognise itself at the other one.
+            const others = step.seeds.filter((seed) => seed !== name);
+            const seeds = [RESERVED_PORT, SQL_PORT].flatMap((port) =>
+                others.map((seed) => `${pod.hostOf(seed)}:${port}`),
             );
+            await run(...BEFORE_GROUP);
+            await prepareGroup(sql, pod, name, step.name);
+            await run(`SET GLOBAL group_replication_group_seeds='${seeds.join()}'`);
+            return whileAccountsRest(own.servers, others, () => run("START GROUP_REPLICATION"));
         }
         case "leave the group":
             return run("STOP GROUP_REPLICATION");
         case "hand over":
-            return handOver(sql, step.id, HAND_OVER_SECONDS).catch((error: unknown) => {
+            return moveLeadership(sql, step.id, HAND_OVER_SECONDS).catch((error: unknown) => {
                 if (!(error instanceof TimeLimitError)) throw error;
                 own.restart("its disk is full, and it cannot hand over");
             });
@@ -86,7 +91,8 @@ export async function perform(step: ServerStep, sql: Sql, own: OwnServer): Promi
         case "follow":
             return run(
                 "STOP REPLICA",
-                `CHANGE REPLICATION SOURCE TO SOURCE_HOST='${pod.hostOf(step.primary)}', SOURCE_PORT=${SQL_PORT}, ${replicationAccount(pod)},
+                `CHANGE REPLICATION SOURCE TO SOURCE_HOST='${pod.hostOf(step.primary)}', SOURCE_PORT=${await own.servers.ask(step.primary, portOf)},
+                    ${replicationAccount(pod)}, ${(await canLimitApplier(sql)) ? `${AS_APPLIER},` : ""}
                     SOURCE_SSL=1, SOURCE_SSL_CA=${authorityFile(pod)}, SOURCE_SSL_VERIFY_SERVER_CERT=1, SOURCE_AUTO_POSITION=1,
                     SOURCE_CONNECT_RETRY=2, SOURCE_RETRY_COUNT=0, SOURCE_HEARTBEAT_PERIOD=2 FOR CHANNEL ''`,
                 "START REPLICA FOR CHANNEL ''",
@@ -113,7 +119,9 @@ export async function perform(step: ServerStep, sql: Sql, own: OwnServer): Promi
     }
 }
 
-async function copy(sql: Sql, { member: { pod, plan } }: OwnServer, host: string): Promise<void> {
+async function copy(sql: Sql, { member, servers }: OwnServer, donor: string): Promise<void> {
+    const { pod, plan } = member;
+    const [host, port] = [pod.hostOf(donor), await servers.ask(donor, portOf)];
     // A former primary would use the GTIDs of its lost transactions again, and a member that still has them would skip the new ones.
     if (!plan.own.isGroup) await forgetUuid(plan.disk);
     await runAll(sql, [
@@ -121,8 +129,8 @@ async function copy(sql: Sql, { member: { pod, plan } }: OwnServer, host: string
         "SET GLOBAL super_read_only=OFF",
         "STOP REPLICA",
         "RESET REPLICA ALL",
-        `SET GLOBAL clone_valid_donor_list='${host}:${SQL_PORT}', GLOBAL clone_ssl_ca=${authorityFile(pod)}`,
-        `CLONE INSTANCE FROM clone@'${host}':${SQL_PORT} IDENTIFIED BY ${quoteString(pod.password("clone-password"))} REQUIRE SSL`,
+        `SET GLOBAL clone_valid_donor_list='${host}:${port}', GLOBAL clone_ssl_ca=${authorityFile(pod)}`,
+        `CLONE INSTANCE FROM clone@'${host}':${port} IDENTIFIED BY ${quoteString(pod.password("clone-password"))} REQUIRE SSL`,
     ]);
 }
 
@@ -137,6 +145,12 @@ async function openForWrites(sql: Sql, isGroup: boolean): Promise<void> {
 
 /** Makes the server with this UUID the primary of the group, in place of the own one. */
 export async function handOver(sql: Sql, id: string, seconds: number): Promise<void> {
+    // The successor leaves an event off that has changed since the last list.
+    await listEvents((statement) => sql(statement, seconds)).catch(() => undefined);
+    await moveLeadership(sql, id, seconds);
+}
+
+async function moveLeadership(sql: Sql, id: string, seconds: number): Promise<void> {
     // A channel that imports data (docs/import.md) would block the handover.
     await sql("STOP REPLICA", seconds);
     await sql(makePrimary(id), seconds);

@@ -7,7 +7,8 @@ import { mayUseDisk } from "../../../../pod/agent/counting";
 import { MIB, type Space, spaceOf } from "../../../../pod/agent/disk";
 import type { StampVerbs } from "../../../../pod/agent/verbs";
 import { awaitVersion } from "../../../../pod/agent/version";
-import { startStatements, withFirstStatements } from "../accounts";
+import { withFirstStatements } from "../accounts";
+import { startStatements } from "../start-statements";
 import { versionOfServer } from "../version";
 import { carryOutRequests, keepsDataDirectory, removeAll, request } from "./disk";
 import type { OwnServer } from "./own-server";
@@ -100,12 +101,15 @@ export async function prepare(own: OwnServer): Promise<boolean> {
         return false;
     }
     await mkdir(`${plan.disk}/tmp`);
+    // For scripts/client.sh.
+    files.write("address", member.ip);
     files.write(STATEMENTS, startStatements(pod.cluster.database));
     files.write(
         plan.own.settings.optionFile,
         `!include ${pod.paths.configuration}/my.cnf
 [mysqld]
 report_host = ${pod.hostOf(member.name)}
+admin_address = ${member.ip}
 max_binlog_size = ${binaryLogBytes(space)}
 `,
     );

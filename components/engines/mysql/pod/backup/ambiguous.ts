@@ -1,4 +1,5 @@
-// Statements that an applier may read in another way than the server that checked their rights.
+// Statements that an applier may read in another way than the server that checked their rights. Only restores whose applier
+// has all rights look for them: before MySQL 9.7, and after a base backup of an earlier release.
 //
 // Where a string or a quoted name ends depends on sql_mode and on the character set. The log can have other settings than those of the
 // check: a user can prepare a statement under one, and execute it under another. Then a string can be SQL for the applier, which checks no

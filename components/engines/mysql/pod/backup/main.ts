@@ -6,7 +6,15 @@ import { STORED } from "../stored";
 import { migrationOf } from "./migration";
 import { hasAll, receive, unionOf } from "./receive";
 import { detach, open } from "./recover";
-import { authorityOf, gtids, memberAt, QUERY_SECONDS, seriesOf, startServer } from "./servers";
+import {
+    authorityOf,
+    endpointOf,
+    gtids,
+    memberAt,
+    QUERY_SECONDS,
+    seriesOf,
+    startServer,
+} from "./servers";
 import { quoteString } from "../sql";
 
 const MARK = `SELECT TIMESTAMPDIFF(MICROSECOND, '1970-01-01', UTC_TIMESTAMP(6)), @@global.super_read_only, ${gtids("executed")}`;
@@ -30,14 +38,15 @@ main((context) => {
             };
         },
         receive: (cluster, from, logs) => receive(context, cluster, from, logs),
-        copy: async (cluster, host, data) => {
+        copy: async (cluster, donor, data) => {
             // Only a server can receive a clone. It needs the donor's plugins.
             const helper = `${folder}/helper`;
             const plugins = "--plugin-load-add=mysql_clone.so";
             const { sql, process } = await startServer(context, helper, [plugins]);
             const password = quoteString((await cluster.passwords())("clone"));
-            await sql(`SET GLOBAL clone_valid_donor_list='${host}:3306', GLOBAL clone_ssl_ca='${await authorityOf(runner, cluster)}';
-                CLONE INSTANCE FROM clone@'${host}':3306 IDENTIFIED BY ${password} DATA DIRECTORY='${data}' REQUIRE SSL`);
+            const { host, port } = await endpointOf(runner, cluster, donor);
+            await sql(`SET GLOBAL clone_valid_donor_list='${host}:${port}', GLOBAL clone_ssl_ca='${await authorityOf(runner, cluster)}';
+                CLONE INSTANCE FROM clone@'${host}':${port} IDENTIFIED BY ${password} DATA DIRECTORY='${data}' REQUIRE SSL`);
             await process.stop("KILL");
             rmSync(helper, { recursive: true });
             return unionOf(await detach(context, data, gtids("executed")));

@@ -10,7 +10,16 @@ import {
 import { waitFor } from "../../../../pod/wait";
 import { formatTransactions, includes, parseTransactions } from "../transactions";
 import { RelayLogs } from "./relay";
-import { authorityOf, gtids, memberAt, QUERY_SECONDS, replicaStatus, startServer } from "./servers";
+import {
+    authorityOf,
+    endpointOf,
+    gtids,
+    memberAt,
+    primaryHostOf,
+    QUERY_SECONDS,
+    replicaStatus,
+    startServer,
+} from "./servers";
 import { quoteString } from "../sql";
 
 export const hasAll = (all: Position, part: Position): boolean =>
@@ -47,7 +56,11 @@ export async function receive(
     if (!hasAll(from, (await primary()).purged)) {
         throw new Gap("the primary no longer has binary logs that were not archived yet");
     }
-    const server = await startReceiving(context, cluster, from, folder);
+    const source = await endpointOf(runner, cluster, cluster.writeHost);
+    // Only the Service for writes leads to the next primary.
+    const hasLeftSource = async () =>
+        source.host !== cluster.writeHost && source.host !== (await primaryHostOf(cluster));
+    const server = await startReceiving(context, cluster, source, from, folder);
     const logs = new RelayLogs(folder);
     let position = from;
     return {
@@ -55,7 +68,7 @@ export async function receive(
             if (!hasAll(position, mark.position)) await clock.sleep(1);
             const { parts, gtids: arrived } = logs.take();
             position = unionOf(position, arrived);
-            if (parts.length > 0 && !(await primaryHas(position))) {
+            if (parts.length > 0 ? !(await primaryHas(position)) : await hasLeftSource()) {
                 throw new Error("the primary has changed");
             }
             // The thread connects again by itself after a failover, and ends when the primary cannot send what it asks for.
@@ -75,6 +88,7 @@ export async function receive(
 async function startReceiving(
     context: BackupContext,
     cluster: Cluster,
+    { host, port }: { host: string; port: number },
     from: Position,
     folder: string,
 ) {
@@ -90,7 +104,7 @@ async function startReceiving(
         const password = (await cluster.passwords())("replication");
         const authority = await authorityOf(context.runner, cluster);
         await server.sql(`SET GLOBAL gtid_purged='${from}';
-            CHANGE REPLICATION SOURCE TO SOURCE_HOST='${cluster.writeHost}', SOURCE_AUTO_POSITION=1,
+            CHANGE REPLICATION SOURCE TO SOURCE_HOST='${host}', SOURCE_PORT=${port}, SOURCE_AUTO_POSITION=1,
                 SOURCE_SSL=1, SOURCE_SSL_CA='${authority}', SOURCE_SSL_VERIFY_SERVER_CERT=1, SOURCE_CONNECT_RETRY=1, SOURCE_RETRY_COUNT=600;
             START REPLICA IO_THREAD USER='replication' PASSWORD=${quoteString(password)}`);
         return server;

@@ -6,6 +6,8 @@ import { truncateShared, writeShared } from "../../../../pod/shared-files";
 import { log, Refused } from "../../../../pod/log";
 import { secondBefore } from "../../../../pod/backup/time";
 import { waitFor } from "../../../../pod/wait";
+import { APPLIER_ACCOUNT, REFUSALS } from "../applier";
+import { HAS_APPLIER } from "../start-statements";
 import { isAmbiguous, type Reading, readingsOf } from "./ambiguous";
 import { eventsOf, Gtids, statementOf, transactionOf } from "./binlog";
 import { lacksDeletedRow, LENIENTLY } from "./deleted-twice";
@@ -26,6 +28,7 @@ export async function replayed(context: BackupContext, data: string, replay?: Re
         ({ server, errors } = await startAndReplay(context, data, logs, true));
         errors = errors.filter((line) => !lacksDeletedRow(line));
     }
+    if (errors.length > 0 && logs) refuseIfDenied(errors, logs);
     if (errors.length > 0) throw new Error(`the log cannot be replayed: ${errors[0]!}`);
     await server.sql("STOP REPLICA; RESET REPLICA ALL");
     return server;
@@ -52,17 +55,22 @@ async function startAndReplay(
     const plugin = "--loose-mysql-native-password=ON";
     const server = await startServer(context, data, [relay, plugin]);
     if (!logs || logs.gtids === "") return { server, errors: [] };
-    await refuseAmbiguous(server, logs.suspects);
+    // The log after a base backup of an earlier release may have any statement of root's.
+    const hasApplier = !logs.isTrusted && (await server.sql(HAS_APPLIER)).length > 0;
+    if (!hasApplier) await refuseAmbiguous(server, logs.suspects);
     if (isLenient) await server.sql(`${LENIENTLY}; SET GLOBAL log_error_verbosity = 2`);
     await server.sql(`CHANGE REPLICATION SOURCE TO SOURCE_HOST='none', RELAY_LOG_FILE='${relayName(1)}', RELAY_LOG_POS=4,
-        REQUIRE_TABLE_PRIMARY_KEY_CHECK=${isLenient ? "ON" : "STREAM"}; START REPLICA SQL_THREAD`);
+        PRIVILEGE_CHECKS_USER=${hasApplier ? APPLIER_ACCOUNT : "NULL"}, REQUIRE_ROW_FORMAT=${Number(hasApplier)},
+        REQUIRE_TABLE_PRIMARY_KEY_CHECK=${isLenient ? "ON" : "OFF"}; START REPLICA SQL_THREAD`);
     const stops: string[] = [];
     await waitFor({ seconds: Infinity, every: 0, clock: context.clock }, async () => {
         const [row] = await server.sql(`SELECT WAIT_FOR_EXECUTED_GTID_SET('${logs.gtids}', 2)`);
         if (row![0] === "0") return true;
         const status = await replicaStatus(context, server);
         if (status["Replica_SQL_Running"] !== "Yes")
-            stops.push(`the applier has stopped: ${status["Last_SQL_Error"]!}`);
+            stops.push(
+                `the applier has stopped with error ${status["Last_SQL_Errno"]!}: ${status["Last_SQL_Error"]!}`,
+            );
         return stops.length > 0;
     });
     const logged = server.process
@@ -70,6 +78,25 @@ async function startAndReplay(
         .split("\n")
         .filter((line) => /Worker \d+ failed/.test(line));
     return { server, errors: [...logged, ...stops] };
+}
+
+const remedyBefore = (time: number): string =>
+    `Restore to quorum:origin.time ${secondBefore(time)}, or to a time after the next base backup. If an administrator wrote it, set ` +
+    "quorum:origin.trustOwners true";
+
+function refuseIfDenied(errors: readonly string[], { folder, files }: Logs): void {
+    const [, number, gtid] =
+        /stopped with error (\d+): .*?transaction '([^']+)'/.exec(errors.at(-1)!) ?? [];
+    if (!REFUSALS.includes(Number(number))) return;
+    for (const name of files) {
+        for (const event of eventsOf(`${folder}/${name}`)) {
+            const transaction = transactionOf(event);
+            if (!transaction || `${transaction.source}:${transaction.number}` !== gtid) continue;
+            throw new Refused(
+                `transaction ${gtid} needs a privilege that no user has, so it may be an attack (SECURITY.md). ${remedyBefore(transaction.time)}`,
+            );
+        }
+    }
 }
 
 /** A transaction with a statement that has several readings (ambiguous.ts). */
@@ -88,8 +115,7 @@ async function refuseAmbiguous(server: PrivateServer, suspects: readonly Suspect
             if (hasAll(executed, gtid) || !(await isAmbiguous(session, readings))) continue;
             throw new Refused(
                 `transaction ${gtid} has a statement with another meaning under another sql_mode or character set, so it may be an attack ` +
-                    `(SECURITY.md). Restore to quorum:origin.time ${secondBefore(time)}, or to a time after the next base backup. If an ` +
-                    "administrator wrote it, set quorum:origin.trustOwners true",
+                    `(SECURITY.md). ${remedyBefore(time)}`,
             );
         }
     } finally {
@@ -98,7 +124,7 @@ async function refuseAmbiguous(server: PrivateServer, suspects: readonly Suspect
 }
 
 /** The files to replay, and their GTIDs. */
-interface Logs extends Pick<Replay, "folder" | "files"> {
+interface Logs extends Pick<Replay, "folder" | "files" | "isTrusted"> {
     readonly gtids: string;
     readonly suspects: readonly Suspect[];
 }
@@ -117,6 +143,7 @@ function cutLogs({ folder, files, until = Infinity, isTrusted }: Replay): Logs {
         files: files.slice(0, count),
         gtids: unionOf(all.toString()),
         suspects,
+        isTrusted,
     });
     let current!: Omit<Suspect, "readings">;
     for (const [at, name] of files.entries()) {

@@ -6,7 +6,9 @@ import type { BackupContext } from "../../../../pod/backup/database";
 import type { Cluster } from "../../../../pod/backup/cluster";
 import type { Process, Runner } from "../../../../pod/runner";
 import { FOLDERS } from "../../../../pod/backup/task";
+import { messageOf } from "../../../../pod/log";
 import { waitFor } from "../../../../pod/wait";
+import { RESERVED_PORT, SQL_PORT } from "../plans";
 import { clientOf, type ClientSql, optionFile } from "../sql";
 import { PRIVATE_ID } from "./relay";
 
@@ -21,17 +23,49 @@ export const seriesOf = (version: string): number =>
 export const authorityOf = async (runner: Runner, cluster: Cluster): Promise<string> =>
     runner.file("ca.crt", await cluster.authority());
 
-/** A client of a member's server, or of the one behind the Service for writes. */
+/** A client of a member's server, or of the one behind the Service for writes. It takes the reserved port if no connection is free. */
 export async function memberAt(runner: Runner, cluster: Cluster, host: string): Promise<ClientSql> {
     const password = (await cluster.passwords())("admin");
     const verified = {
         "ssl-mode": "VERIFY_IDENTITY",
         "ssl-ca": await authorityOf(runner, cluster),
     };
-    return clientOf(
-        runner,
-        optionFile(runner, host, { host, user: "quorum", password, ...verified }),
-    );
+    const login = optionFile(runner, host, { host, user: "quorum", password, ...verified });
+    return (...query) =>
+        clientOf(
+            runner,
+            login,
+        )(...query).catch(async (error: unknown) => {
+            if (!messageOf(error).includes("ERROR 1040")) throw error;
+            const member = host === cluster.writeHost ? await primaryHostOf(cluster) : host;
+            return clientOf(
+                runner,
+                login,
+                `--host=${member}`,
+                `--port=${RESERVED_PORT}`,
+            )(...query).catch(() => {
+                throw error;
+            });
+        });
+}
+
+export async function primaryHostOf(cluster: Cluster): Promise<string> {
+    const { primary } = await cluster.record();
+    const hosts = await cluster.memberHosts();
+    return hosts.find((host) => host.startsWith(`${primary}.`)) ?? cluster.writeHost;
+}
+
+const IS_CROWDED = `SELECT 1 FROM performance_schema.global_status
+    WHERE variable_name = 'Threads_connected' AND variable_value >= @@max_connections AND @@admin_address <> ''`;
+
+/** Where a private server connects to a host. Pods of other namespaces cannot reach the reserved port, so it is the second choice. */
+export async function endpointOf(runner: Runner, cluster: Cluster, host: string) {
+    const sql = await memberAt(runner, cluster, host);
+    if ((await sql(IS_CROWDED, QUERY_SECONDS)).length === 0) return { host, port: SQL_PORT };
+    return {
+        host: host === cluster.writeHost ? await primaryHostOf(cluster) : host,
+        port: RESERVED_PORT,
+    };
 }
 
 /** Selects a set of GTIDs on one line. */

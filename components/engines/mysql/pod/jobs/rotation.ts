@@ -1,11 +1,15 @@
-// New passwords for the five accounts that Quorum creates. First the servers accept the new passwords beside the current ones (manual,
+// New passwords for the accounts that Quorum creates. First the servers accept the new passwords beside the current ones (manual,
 // "Dual Password Support"). Then pods and applications get the new ones. Both are valid until the next rotation.
 
+import { hash } from "node:crypto";
 import type { Passwords, PasswordSet } from "../../../../pod/jobs/passwords";
 import type { RotationJob } from "../../../../pod/jobs/verbs";
-import { ifPasswordIsEmpty } from "../accounts";
-import { quoteString } from "../sql";
-import { textsOf } from "../queries";
+import { union } from "../../../../pod/record";
+import { ADMIN_USER, ifPasswordIsEmpty } from "../accounts";
+import type { Login } from "../connection";
+import { errorNumber, quoteString, runAll, type Sql } from "../sql";
+import { catchUp } from "../statements";
+import { serverOf, textsOf } from "../queries";
 import { type Servers, WRITE_SERVICE } from "../servers";
 
 /** The primary of asynchronous replication stores none. */
@@ -13,6 +17,10 @@ const STORED_PASSWORDS = `SELECT user_password AS text FROM mysql.slave_master_i
 WHERE channel_name IN ('', 'group_replication_recovery') AND user_password <> ''`;
 
 const RETAIN = "RETAIN CURRENT PASSWORD";
+/** The time limit of one wait in a server, in seconds. */
+const WAIT_SECONDS = 5;
+/** A server gives these errors only after it has accepted the password: it has expired, or the account is locked. */
+const AFTER_PASSWORD = [1820, 1862, 3118];
 
 export async function rotate(
     job: RotationJob,
@@ -43,25 +51,62 @@ export async function rotate(
         "no primary takes writes",
         async () => !(await by(current).stateOf(WRITE_SERVICE)).isReadOnly,
     );
-    if (
-        !(await job.retry("the primary does not answer", () =>
-            by(next).acceptsLogin(WRITE_SERVICE),
-        ))
-    ) {
-        await job.step("give the accounts new passwords, beside the current ones");
-        const own = ownAlteration(current, next);
-        const all = `${own}, '${job.pod.cluster.database}'@'%' IDENTIFIED BY ${quoteString(next["app-password"]!)}`;
-        const run = (statement: string) => by(current).run(WRITE_SERVICE, statement);
-        await run(`${all} ${RETAIN}`).catch(ifPasswordIsEmpty(() => run(all)));
-    }
-    // A replica may get the change later than the primary.
-    for (const member of job.record.members) {
-        await job.await(`${member} does not take the new passwords`, () =>
-            by(next).acceptsLogin(member),
-        );
+    await job.step("give the accounts new passwords, beside the current ones");
+    const login = { user: job.pod.cluster.database, password: next["app-password"]! };
+    const { executed } = await job.retry("the application's password cannot be changed", () =>
+        by(current).change(WRITE_SERVICE, async (sql) => {
+            await alterApplication(sql, servers, login);
+            return serverOf(sql);
+        }),
+    );
+    // A member that is copied meanwhile gets the passwords of its donor, and a new one may enter the record. So a second round looks again.
+    for (let round = 0; round < 2; round++) {
+        const { primary, members } = await job.readRecord();
+        for (const member of union([primary], members)) {
+            await job.await(`${member} does not take the new passwords`, async () => {
+                const isChanged = await by(next).acceptsLogin(member);
+                await by(current).change(member, async (sql) => {
+                    await catchUp(sql, executed, WAIT_SECONDS);
+                    await onThisServer(sql, isChanged ? [] : [ownAlteration(current, next)]);
+                });
+                return by(next).acceptsLogin(member);
+            });
+        }
     }
     await job.step("store the new passwords in the Secret, for pods and applications");
     await passwords.storeCurrent(next);
+}
+
+/** A second change would end the password that applications still use. The lock keeps a second job from making one; no user knows its name. */
+async function alterApplication(sql: Sql, servers: Servers, login: Login): Promise<void> {
+    const [lock] = await sql<{ isHeld: number }>(
+        `SELECT GET_LOCK(${quoteString(hash("sha256", login.password))}, ${WAIT_SECONDS}) AS isHeld`,
+    );
+    if (lock?.isHeld !== 1) throw new Error("another job changes it");
+    const isChanged = await servers
+        .as(login)
+        .acceptsLogin(WRITE_SERVICE)
+        .catch((error: unknown) => {
+            if (AFTER_PASSWORD.includes(errorNumber(error)!)) return true;
+            throw error;
+        });
+    if (isChanged) return;
+    const change = `ALTER USER IF EXISTS '${login.user}'@'%' IDENTIFIED BY ${quoteString(login.password)}`;
+    await sql(`${change} ${RETAIN}`).catch(ifPasswordIsEmpty(() => sql(change)));
+}
+
+/**
+ * Runs statements outside of the log, because the applier may not change Quorum's accounts (../applier.ts). A replica stays read_only
+ * meanwhile, so clients cannot write. It is also closed again if an earlier job has died here.
+ */
+async function onThisServer(sql: Sql, statements: readonly string[]): Promise<void> {
+    await sql(`SET sql_log_bin=0, lock_wait_timeout=${WAIT_SECONDS}`);
+    try {
+        if (statements.length > 0)
+            await runAll(sql, ["SET GLOBAL super_read_only=OFF", ...statements]);
+    } finally {
+        await sql("SET GLOBAL super_read_only=@@global.read_only");
+    }
 }
 
 /**
@@ -73,8 +118,9 @@ function ownAlteration(current: PasswordSet, next: PasswordSet): string {
     const changes = [
         `quorum@'%' ${by("admin")} REPLACE ${quoteString(current["admin-password"]!)}`,
         `root@localhost ${by("root")}`,
+        `${ADMIN_USER}@'%' ${by("root")}`,
         `replication@'%' ${by("replication")}`,
         `clone@'%' ${by("clone")}`,
     ];
-    return `ALTER USER ${changes.map((change) => `${change} ${RETAIN}`).join(", ")}`;
+    return `ALTER USER IF EXISTS ${changes.map((change) => `${change} ${RETAIN}`).join(", ")}`;
 }

@@ -2,13 +2,14 @@
 // The statements are built from the values in the grant tables: no statement of the old server runs with the right to grant.
 
 import { hash } from "node:crypto";
+import { PRIVILEGES as ON_DATABASES } from "../../applier";
 import { quoteName, quoteString } from "../../sql";
 import { type Session, tolerating } from "./session";
 
 /** The users of the server itself and of cloud providers. */
 const PROVIDED = /^(mysql\..*|rds(admin|repladmin.*|proxyadmin|_superuser_role)|cloudsql.*)$/s;
 /** The users that a new cluster has. An anonymous one could hide them. */
-const RESERVED = /^(|root|quorum|quorum_(origin|visitor)|replication|clone|kine)$/;
+const RESERVED = /^(|root|quorum|quorum_(admin|origin|visitor)|replication|clone|kine)$/;
 
 /**
  * The application's user takes the place of all accounts with its name. One with another host would hide it from that network, and
@@ -29,15 +30,7 @@ export const accountOf = (user: string, host: string): string =>
 /** A database's name as a pattern that matches only that name. */
 export const onlyDatabase = (database: string): string => database.replaceAll(/[_%\\]/g, "\\$&");
 
-/** The privileges that exist for a database, by their columns in mysql.user and mysql.db. */
-const PRIVILEGES = Object.entries({
-    ...{ select: "SELECT", insert: "INSERT", update: "UPDATE", delete: "DELETE" },
-    ...{ create: "CREATE", drop: "DROP", grant: "GRANT OPTION", references: "REFERENCES" },
-    ...{ index: "INDEX", alter: "ALTER", create_tmp_table: "CREATE TEMPORARY TABLES" },
-    ...{ lock_tables: "LOCK TABLES", create_view: "CREATE VIEW", show_view: "SHOW VIEW" },
-    ...{ create_routine: "CREATE ROUTINE", alter_routine: "ALTER ROUTINE", execute: "EXECUTE" },
-    ...{ event: "EVENT", trigger: "TRIGGER" },
-});
+const PRIVILEGES = Object.entries(ON_DATABASES);
 const HELD = `CONCAT_WS(',', ${PRIVILEGES.map(([column, name]) => `IF(${column}_priv = 'Y', '${name}', NULL)`).join()})`;
 /** The known privileges in a list. The sets of mysql.tables_priv call GRANT OPTION "Grant". */
 const known = (list: string): string[] => {
@@ -251,7 +244,7 @@ async function addRoles(session: Session, accounts: Accounts, application: strin
 }
 
 /** What follows GRANT, up to TO: one text for each object or column. */
-function grantsOf({ rights }: Account): string[] {
+function grantsOf({ rights }: Account, nameOf = (object: string) => object): string[] {
     const groups = new Map<string, Right>();
     for (const right of rights) {
         const key = JSON.stringify([right.object, right.column]);
@@ -261,7 +254,7 @@ function grantsOf({ rights }: Account): string[] {
     return [...groups.values()].flatMap(({ object, column, privileges }) => {
         const held = known(privileges.join());
         const list = held.map((name) => (column ? `${name} (${quoteName(column)})` : name));
-        return held.length > 0 ? [`${list.join(", ")} ON ${object}`] : [];
+        return held.length > 0 ? [`${list.join(", ")} ON ${nameOf(object)}`] : [];
     });
 }
 
@@ -308,18 +301,22 @@ const MISSING = [1054, 1146, 1305];
 
 /** Grants the rights on all objects that exist. The comparison finds those that are left. */
 export async function grantRights(target: Session, accounts: Accounts): Promise<void> {
-    await target.run(`USE ${quoteName(target.database)}`);
-    const all = ` ON ${quoteName(onlyDatabase(target.database))}.*`;
+    const database = quoteName(target.database);
+    const nameOf = (object: string) =>
+        object === "*"
+            ? `${quoteName(onlyDatabase(target.database))}.*`
+            : object.replace(" ", () => ` ${database}.`);
+    // An applier refuses a grant on an object of the session's default database (../../applier.ts).
+    await target.run("USE mysql");
     for (const [name, account] of accounts) {
         const { roles, defaultRoles } = account;
-        for (const right of grantsOf(account)) {
-            await target
-                .run(`GRANT ${right.replace(/ ON \*$/, all)} TO ${name}`)
-                .catch(tolerating(...MISSING));
+        for (const right of grantsOf(account, nameOf)) {
+            await target.run(`GRANT ${right} TO ${name}`).catch(tolerating(...MISSING));
         }
         for (const { role, isAdmin } of roles) {
             await target.run(`GRANT ${role} TO ${name}${isAdmin ? " WITH ADMIN OPTION" : ""}`);
         }
         await target.run(`SET DEFAULT ROLE ${defaultRoles.join() || "NONE"} TO ${name}`);
     }
+    await target.run(`USE ${database}`);
 }

@@ -4,7 +4,7 @@ import { log } from "../../../../../pod/log";
 import type { Both } from "../../../../../pod/backup/migration/link";
 import { canName, eventAlterations } from "../../agent/events";
 import { quoteString } from "../../sql";
-import { APPLIER, guardAccounts } from "./applier";
+import { APPLIER } from "./applier";
 import { SESSION, type Session } from "./session";
 import { ORIGIN, setStage } from "./state";
 
@@ -30,7 +30,6 @@ export async function handOver(primary: Session): Promise<void> {
     await primary.run("LOCK INSTANCE FOR BACKUP");
     await alterEvents(primary).finally(() => primary.run("UNLOCK INSTANCE"));
     await primary.run(`DROP USER IF EXISTS ${APPLIER}`);
-    await guardAccounts(primary, false);
     await primary.run(`DROP TABLE ${ORIGIN}`);
 }
 

@@ -13,7 +13,7 @@ import type { Source } from "../../../../../pod/backup/migration/source";
 import type { Clock } from "../../../../../pod/wait";
 import { parseTransactions } from "../../transactions";
 import { quoteString } from "../../sql";
-import { asApplier, guardAccounts } from "./applier";
+import { asApplier } from "./applier";
 import { carryAccounts, carryPrograms } from "./carrying";
 import { removeChannel, removeChannels, stopChannel, tendChannel } from "./channel";
 import { exactDefaultsOf } from "./columns";
@@ -94,7 +94,6 @@ export class MysqlLink implements Link {
     public async follow(): Promise<string | undefined> {
         const primary = await this.sessions.primary();
         await setAuthority(primary, this.source.authority);
-        await guardAccounts(primary, true);
         try {
             // Statements that are skipped come in series, and the applier stops at each.
             const end = this.clock.now() + SKIPPING_SECONDS;
