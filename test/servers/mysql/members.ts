@@ -3,6 +3,7 @@
 import { execa } from "execa";
 import { type Connection, createConnection } from "mysql2/promise";
 import { randomInt } from "node:crypto";
+import { once } from "node:events";
 import { readFileSync, writeFileSync } from "node:fs";
 import { memberContainers } from "../../../components/engines/containers.js";
 import { script } from "../../../components/engines/engine.js";
@@ -40,13 +41,17 @@ class BridgedBench extends Bench {
     /** Resolves to the file of a namespace with this address. */
     public async addNetwork(address: string): Promise<string> {
         const name = `m${address.slice("198.18.".length)}`;
-        await ip("netns", "add", name);
-        this.endings.push(() => ip("netns", "delete", name).catch(String));
-        await ip("link", "add", name, "type", "veth", "peer", "name", "eth0", "netns", name);
+        const holder = execa("unshare", ["--net", "sh", "-c", "echo; exec cat"], { reject: false });
+        this.endings.push(() => (holder.kill(), holder));
+        await once(holder.stdout, "data");
+        const file = `/proc/${holder.pid!}/ns/net`;
+        const inside = (...words: string[]) => execa("nsenter", [`--net=${file}`, "ip", ...words]);
+        const peer = ["peer", "name", "eth0", "netns", `${holder.pid!}`];
+        await ip("link", "add", name, "type", "veth", ...peer);
         await ip("link", "set", name, "master", `members${this.id}`, "up");
-        await ip("-netns", name, "address", "add", `${address}/24`, "dev", "eth0");
-        for (const link of ["lo", "eth0"]) await ip("-netns", name, "link", "set", link, "up");
-        return `/run/netns/${name}`;
+        await inside("address", "add", `${address}/24`, "dev", "eth0");
+        for (const link of ["lo", "eth0"]) await inside("link", "set", link, "up");
+        return file;
     }
 }
 
@@ -68,7 +73,8 @@ export class Members {
         this.scripts = new Scripts(this.cluster);
         this.credentials = this.scripts.mounts[PATHS.credentials]!;
         const { members } = planOf(this.cluster.spec, mysql.roles);
-        const sorted = members.toSorted((a, b) => a.name.localeCompare(b.name));
+        const { first } = this.cluster.facts;
+        const sorted = [first, ...members.filter(({ name }) => name !== first.name)];
         this.all = sorted.map((member) => new RealMember(this, member));
     }
 
