@@ -1,6 +1,11 @@
 // Benchmark: how long PostgreSQL's major upgrade stops writes, beside a bare pg_upgrade of the same data.
 import { type Database, Writers } from "../test/harness/pods/backup.js";
-import { longestGap, OLD_IN_NEW_IMAGE, openShop } from "../test/harness/pods/major-upgrade.js";
+import {
+    longestGap,
+    OLD_IN_NEW_IMAGE,
+    openShop,
+    SHOP_OWNERS,
+} from "../test/harness/pods/major-upgrade.js";
 import { LOCAL_STORAGE, succeeded } from "../test/harness/pods/stack.js";
 import { postgresql } from "../test/harness/pods/subjects.js";
 import { type Section, timed } from "./measure.js";
@@ -28,7 +33,7 @@ export const upgrade: Section = {
             const bare = await timeBare(database);
             writers.start(await database.connector(), 1, 20);
             const began = Date.now();
-            succeeded(await database.up({ version: "18" }));
+            succeeded(await database.up({ version: "18", allowChanges: [SHOP_OWNERS] }));
             const ours = await longestGap(writers, began);
             await writers.stop();
             const { lost } = writers.wrongAt(Date.now(), await database.rows());

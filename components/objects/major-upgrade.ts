@@ -2,6 +2,7 @@
 // the new image.
 
 import type * as k8s from "@pulumi/kubernetes";
+import { allowedBy } from "../specification/allowances";
 import type { CompleteSpec } from "../specification/spec";
 import { at } from "../specification/input";
 import { majorOf } from "../specification/series";
@@ -41,6 +42,7 @@ export function registerMajorUpgrade(
         timeout: spec.membershipTimeout,
         major: `${majorOf(spec.version)}`,
         isAnnounced: Boolean(running.record?.major),
+        owners: allowedBy("owner", spec.allowChanges),
     };
     const account = registerAccount(cluster, cluster.metadata(name, "major-upgrade"), [
         recordAccess(facts),

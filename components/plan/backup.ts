@@ -1,6 +1,7 @@
 // What follows from the keys `backup` and `origin`: full names of what they refer to, and the periods of schedules. Pure.
 
 import { Cron } from "croner";
+import { allowedBy } from "../specification/allowances";
 import type { ClusterSpec } from "../specification/spec";
 import type { Member } from "./topology";
 
@@ -20,7 +21,10 @@ export const storeOf = ({ namespace }: Pick<ClusterSpec, "namespace">, store: St
 
 /** The origin of a cluster's first data; `undefined` if it starts empty. Only the origin job needs `members`. */
 export function originOf(
-    spec: Pick<ClusterSpec, "namespace" | "engine" | "database" | "origin" | "backup">,
+    spec: Pick<
+        ClusterSpec,
+        "namespace" | "engine" | "database" | "origin" | "backup" | "allowChanges"
+    >,
     members: readonly Member[] = [],
 ) {
     const {
@@ -32,7 +36,12 @@ export function originOf(
         trustOwners,
         store = spec.backup?.store,
     } = spec.origin ?? {};
+    const owners = allowedBy("owner", spec.allowChanges);
+    const trusted = owners.length > 0 && { owners };
     if (server) {
+        const [downtime] = allowedBy("downtime", spec.allowChanges)
+            .map(parseFloat)
+            .sort((a, b) => b - a);
         const { host, tls, port = spec.engine === "mysql" ? 3306 : 5432 } = server;
         const secret = referenceOf(server.secret, spec.namespace);
         return {
@@ -45,6 +54,7 @@ export function originOf(
             secret,
             cutover,
             memberIds: members.map(({ id }) => id),
+            ...(downtime !== undefined && { downtime }),
         } as const;
     }
     if (archive !== undefined && store) {
@@ -54,11 +64,12 @@ export function originOf(
             archive,
             time,
             trustOwners,
+            ...trusted,
         } as const;
     }
     return cluster === undefined
         ? undefined
-        : ({ from: "cluster", cluster: referenceOf(cluster, cluster) } as const);
+        : ({ from: "cluster", cluster: referenceOf(cluster, cluster), ...trusted } as const);
 }
 
 /** The number of runs that are compared: those of a week for an hourly schedule. */

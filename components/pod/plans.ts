@@ -75,6 +75,8 @@ export interface MajorUpgradePlan extends JobPlan {
     readonly major: string;
     /** Whether the change rules knew the version of the data. Otherwise no preview has announced an upgrade. */
     readonly isAnnounced: boolean;
+    /** The owners whose code may run as the superuser. */
+    readonly owners: Allowed;
 }
 
 export interface RotationPlan<Own = unknown> extends JobPlan<Own> {

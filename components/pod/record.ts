@@ -86,6 +86,10 @@ export interface MajorUpgrade {
     readonly beats: Readonly<Partial<Record<string, number>>>;
     /** Where the old version's log ends. */
     readonly checkpoint?: string;
+    /** The owners whose code may run as the superuser. Default: none. */
+    readonly owners?: readonly string[];
+    /** Whether a database takes no clients, because its unique indexes are not rebuilt yet. Default: false. */
+    readonly isClosed?: boolean;
     /** Why it has failed, or what is left to do when it is done. */
     readonly notes: readonly string[];
 }

@@ -40,10 +40,12 @@ export function judge(baseline: Baseline, wanted: Compared, { isSet, stack }: As
 
 /** Overrides that are checked by jobs in Kubernetes, or before the change rules. These cannot know whether they are needed. */
 const READ_ELSEWHERE: readonly Override[] = [
+    "downtime",
     "failover",
     "image",
     "majorityLeaves",
     "membersAway",
+    "owner",
     "passwords",
 ];
 

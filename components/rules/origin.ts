@@ -123,7 +123,7 @@ export function beginningOf(spec: CompleteSpec): string[] {
     const origin = originOf(spec);
     if (!origin) return [];
     const renewed =
-        "Quorum's accounts and the application's get new passwords; other accounts keep theirs.";
+        "Quorum's accounts and the application's get new passwords, and so do those of quorum:users; accounts that were made by hand keep theirs.";
     if (origin.from === "server") {
         const end = origin.cutover
             ? `Then ${cutoverOf(origin)}`

@@ -9,11 +9,13 @@ import { nearest } from "./nearest";
  * - `backup`: an upgrade to the named version or image without a recent base backup, or fewer days that can be restored
  * - `combination`: one update has several risky changes
  * - `diskLost`: the named members leave their disks, and start on other nodes
+ * - `downtime`: a cutover may stop writes for the named seconds, to compare tables again
  * - `failover`: the named members are lost for good, with the writes that only they had acknowledged
  * - `image`: an image of another vendor, one that contradicts `version`, or one without the named libraries
  * - `kubernetes`: the update uses another Kubernetes cluster than the last one, and looks for the database's objects there
  * - `majorityLeaves`: the named members, half of all or more, leave at once
  * - `membersAway`: members are restarted although the named ones are down
+ * - `owner`: code of the named roles may run as the superuser, in a major upgrade or in the load of a dump
  * - `passwords`: the named database gets the passwords that Pulumi once generated, because their Secret is gone and no member is ready
  * - `rehearsal`: the named change is made although its rehearsal has failed, or is required and missing
  * - `room`: members are created although Kubernetes has no room for them; the entry names the members, or what is missing
@@ -25,11 +27,13 @@ export const OVERRIDES = [
     "backup",
     "combination",
     "diskLost",
+    "downtime",
     "failover",
     "image",
     "kubernetes",
     "majorityLeaves",
     "membersAway",
+    "owner",
     "passwords",
     "rehearsal",
     "room",
@@ -86,6 +90,8 @@ export const allowanceSchema = z.string().superRefine((entry, context) => {
                 ? `must begin with one of ${OVERRIDES.join(", ")}${near === undefined ? "" : `; did you mean "${near}"?`}`
                 : `must name the one change that it allows: write what the refusal prints, such as ${EXAMPLE}`;
         context.addIssue({ code: "custom", message });
+    } else if (rule === "downtime" && !/^\d+s$/.test(change)) {
+        context.addIssue({ code: "custom", message: "must name seconds, such as downtime:60s" });
     }
 });
 

@@ -331,8 +331,8 @@ export const yugabytedb: Engine = {
         dumps: {
             means: "an export of each database by ysql_dump",
             loadWarning:
-                "The dump is loaded as superuser, and functions in its constraints and indexes run with these rights: whoever could " +
-                "create a table in the original, or write to the archive, can become superuser here.",
+                "The dump is loaded as superuser, and functions in its constraints and indexes run with these rights. So the load is " +
+                'refused until quorum:allowChanges names each role of the original, as in ["owner:app"].',
         },
     },
     kine,

@@ -1,6 +1,7 @@
 // What the program needs of a database. Each engine has it in its own folder `pod/backup`.
 
 import type { Cluster } from "./cluster";
+import type { Allowed } from "../plans";
 import type { Runner } from "../runner";
 import type { Migration } from "./migration/link";
 import type { Opened } from "./opened";
@@ -83,8 +84,8 @@ export interface Database {
     readonly receive: (cluster: Cluster, from: Position, folder: string) => Promise<LogStream>;
     /** Copies a member's data into a new directory that opens without any other log. Resolves to its position. */
     readonly copy: (cluster: Cluster, host: string, data: string) => Promise<Position>;
-    /** Starts a server on a copy, and replays the log. */
-    readonly open: (data: string, replay?: Replay) => Promise<Opened>;
+    /** Starts a server on a copy, and replays the log. An upgrade may run the code of `owners` as the superuser. Default: of none. */
+    readonly open: (data: string, replay?: Replay, owners?: Allowed) => Promise<Opened>;
     /** Left out for an engine that refuses `origin.server`. */
     readonly migration?: Migration;
 }

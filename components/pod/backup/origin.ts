@@ -15,6 +15,7 @@ import { archiveAt, type DatabaseContext, ownCluster, type TaskContext } from ".
 import { restore, restoredIn, roomFor } from "./restore";
 import { makeRoom } from "./room";
 import { sourceOf } from "./migration/login";
+import { otherSettings } from "./stored-settings";
 import { describeDamage, type Survey, surveyOf, wayToEnd } from "./survey";
 import {
     type DataKind,
@@ -42,6 +43,8 @@ export async function fillDisk(context: DatabaseContext): Promise<void> {
             cutover: undefined,
             tls: undefined,
             trustOwners: undefined,
+            owners: undefined,
+            downtime: undefined,
             secret: undefined,
             memberIds: undefined,
         },
@@ -51,7 +54,7 @@ export async function fillDisk(context: DatabaseContext): Promise<void> {
         context.pod.log("the cluster has its data already");
     } else if (existsSync(target) || (await cluster.record()).forming !== "") {
         throw new Refused(
-            "the first member's disk has other data already, and it is never overwritten. Destroy this stack, and choose another " +
+            `the disk of the first member of ${task.cluster.namespace}/${task.cluster.name} has other data already, and it is never overwritten. Destroy this stack, and choose another ` +
                 "quorum:name. The same name works again if the disk is gone; with the storage driver local, delete the member's directory on its node",
         );
     } else {
@@ -92,13 +95,6 @@ async function openOrigin(context: DatabaseContext, origin: OriginTask): Promise
     }
 }
 
-/** The same text for all spellings of a setting's value. */
-const meaningOf = (value: string): string =>
-    value
-        .toLowerCase()
-        .replace(/^(on|true)$/, "1")
-        .replace(/^(off|false)$/, "0");
-
 /** Refuses data that this cluster's members could not serve, with all reasons. */
 export function refuseOtherKind(
     {
@@ -120,13 +116,9 @@ export function refuseOtherKind(
         ...(found.database === own.database
             ? []
             : [`its application's database is ${found.database}: set quorum:database to that`]),
-        ...Object.entries(database.storedSettings).flatMap(([name, standard]) => {
-            const [theirs, ours] = [found, own].map((kind) => kind.settings[name] ?? standard);
-            const isKnown = found.recordedSettings?.includes(name) ?? true;
-            return !isKnown || meaningOf(theirs!) === meaningOf(ours!)
-                ? []
-                : `it needs quorum:settings.${name} ${theirs! || '""'}`;
-        }),
+        ...otherSettings(database.storedSettings, found, own).map(
+            ([name, value]) => `it needs quorum:settings.${name} ${value || '""'}`,
+        ),
     ];
     if (reasons.length > 0) throw new Refused(`${what} does not fit; ${reasons.join("; ")}`);
 }
@@ -253,7 +245,9 @@ async function fromCluster(context: DatabaseContext, reference: Reference): Prom
         `copy the data of ${member}, ${isAlone ? "the only member" : "a replica"} of ${what}`,
     );
     await database.copy(source, donor, restoredIn(context));
-    return withNotes(await database.open(restoredIn(context)));
+    return withNotes(
+        await database.open(restoredIn(context), undefined, context.task.origin?.owners),
+    );
 }
 
 /** The copy's namespace often has other users than the original's. So the job's access to the original's passwords ends with the copy. */

@@ -57,7 +57,11 @@ export async function restore(
             `replay ${pieces.length} pieces of the log, ${formatBytes(bytesOf(pieces))}`,
         );
     return context.database
-        .open(restoredIn(context), replay && { ...replay, until, isTrusted })
+        .open(
+            restoredIn(context),
+            replay && { ...replay, until, isTrusted },
+            context.task.origin?.owners,
+        )
         .catch((error: unknown) => {
             if (!replay || error instanceof Refused || error instanceof Damaged) throw error;
             const remedy =

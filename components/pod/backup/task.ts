@@ -52,16 +52,26 @@ export interface ServerOrigin {
     readonly memberIds: readonly number[];
 }
 
-export type OriginTask =
-    | ServerOrigin
-    | {
-          readonly from: "archive";
-          readonly store: StoreSettings;
-          readonly archive: string;
-          readonly time?: string | undefined;
-          readonly trustOwners?: boolean | undefined;
-      }
-    | { readonly from: "cluster"; readonly cluster: Reference };
+/** What quorum:allowChanges allows for an origin. A field is left out without its entry. */
+export interface OriginAllowances {
+    /** The owners whose code may run as the superuser. */
+    readonly owners?: readonly string[];
+    /** The seconds for which a cutover may stop writes to compare tables. */
+    readonly downtime?: number;
+}
+
+export type OriginTask = OriginAllowances &
+    (
+        | ServerOrigin
+        | {
+              readonly from: "archive";
+              readonly store: StoreSettings;
+              readonly archive: string;
+              readonly time?: string | undefined;
+              readonly trustOwners?: boolean | undefined;
+          }
+        | { readonly from: "cluster"; readonly cluster: Reference }
+    );
 
 export interface Task {
     readonly cluster: Reference & DataKind & { readonly clusterDomain: string };

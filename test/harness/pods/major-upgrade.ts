@@ -15,6 +15,9 @@ export const NEW = { image: "localhost/postgresql:18", version: "18" };
 /** As with Spilo's image, only the version changes. The entry is needed because the sandbox's tag names 18. */
 export const OLD_IN_NEW_IMAGE = { ...NEW, version: "17", allowChanges: [`image:${NEW.image}`] };
 
+/** The shop has pg_stat_statements in a schema in which these roles can create functions. */
+export const SHOP_OWNERS = "owner:app,deployer";
+
 const SHOP = readFileSync(
     path.join(import.meta.dirname, "../../servers/migration/postgresql/shop.sql"),
     "utf8",

@@ -12,6 +12,7 @@ import {
     inApp,
     OLD_IN_NEW_IMAGE,
     recordIn,
+    SHOP_OWNERS,
     shopOn,
     versionOn,
 } from "../../harness/pods/major-upgrade.js";
@@ -34,7 +35,7 @@ export const UPGRADED_FEATURES: Features = {
     },
 };
 
-const NEWER = { version: "18" };
+const NEWER = { version: "18", allowChanges: [...OLD_IN_NEW_IMAGE.allowChanges, SHOP_OWNERS] };
 
 /** Loads the shop, unless an earlier step has. Resolves to its content. */
 async function shopOf(journey: Journey): Promise<string[]> {
@@ -198,8 +199,7 @@ export const killedUpgrade = (kill: Kill, restore: "before" | "after"): Step => 
         await journey.giveUp();
         await journey.namespace.removeMembers();
         await journey.namespace.remove();
-        await withCopy(journey, restoreOf(journey, moment), moment, (copy) =>
-            expectShop(copy, shop),
-        );
+        const config = { ...restoreOf(journey, moment), allowChanges: [SHOP_OWNERS] };
+        await withCopy(journey, config, moment, (copy) => expectShop(copy, shop));
     },
 });

@@ -74,6 +74,7 @@ test("a new universe gets all databases, owners and roles, and keeps its own pas
         old,
         "postgres",
         `CREATE ROLE "Re""port" LOGIN PASSWORD 'its-own'`,
+        "CREATE ROLE kine LOGIN PASSWORD 'of-the-original'",
         `CREATE DATABASE "${odd}"`,
         "ALTER ROLE app CREATEDB",
     );
@@ -96,10 +97,16 @@ test("a new universe gets all databases, owners and roles, and keeps its own pas
 
     mkdirSync(dumpAt(old).folder);
     await dumper.make(dumpAt(old));
+    expect(dumper.code!(dumpAt(fresh)).map(({ owner }) => owner)).toEqual([
+        'Re"port',
+        "app",
+        "kine",
+    ]);
     await dumper.load(dumpAt(fresh));
     await dumper.load(dumpAt(fresh));
 
     expect(await hashes(fresh, "'app', 'yugabyte'")).toEqual(own);
+    expect(await hashes(fresh, "'kine'")).toEqual([null]);
     expect(await hashes(fresh, `'Re"port'`)).toEqual(await hashes(old, `'Re"port'`));
     expect(await ask(fresh, "app", 'SET ROLE "Re""port"', "SELECT count(*) FROM orders")).toEqual([
         "100",

@@ -7,12 +7,15 @@ const WAYS: Readonly<Record<(typeof OVERRIDES)[number], string>> = {
     backup: "an upgrade to this version or image without a base backup of the last day, or fewer days that can be restored",
     combination: "several risky changes in one update",
     diskLost: "these members leave their disks, and start on other nodes (driver `local`)",
+    downtime:
+        "a [cutover](migrate.md#the-comparison) may stop writes for these seconds, to compare tables again",
     failover: "these members are lost for good, with everything that only they had acknowledged",
     image: "another vendor's image, one that contradicts `version`, or one without these libraries",
     kubernetes:
         "the update uses another Kubernetes cluster, and looks for the database's objects there",
     majorityLeaves: "these members, half of all or more, leave at once",
     membersAway: "members are restarted although these are down",
+    owner: "code of these roles may run as the superuser: in a [major upgrade](upgrades.md#code-of-owners), or in the load of a YugabyteDB dump",
     passwords:
         "the Secret with the passwords is gone and no member is ready: it gets the passwords that Pulumi once generated",
     rehearsal:

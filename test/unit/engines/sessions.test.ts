@@ -63,9 +63,9 @@ const ALLOWED: Readonly<Record<string, string>> = {
     "cockroachdb/pod/backup/dumper.ts": "sql",
     // It sets its own search_path, and runs index expressions as the table's owner.
     "postgresql/pod/backup/recover.ts": "pg_amcheck",
-    // A major upgrade trusts the owners, as pg_upgrade does (SECURITY.md). Their settings do not reach these sessions.
+    // A major upgrade looks for the owners' code first (upgrade/owners.ts). Their settings do not reach these sessions.
     "postgresql/pod/upgrade/afterwards.ts": "vacuumdb",
-    "postgresql/pod/agent/upgrade/primary.ts": "pg_dumpall psql",
+    "postgresql/pod/agent/upgrade/trial.ts": "psql pg_dump pg_dumpall",
     // Clients for people.
     "postgresql/pod/scripts/client.sh": "psql psql",
     "mysql/pod/scripts/client.sh": "mysql mysql",

@@ -22,6 +22,9 @@ const SETTINGS = [
 /** The value of libpq's `options`, or of PGOPTIONS. For PostgreSQL 17 or newer: older servers have no `transaction_timeout`. */
 export const SESSION_OPTIONS = SETTINGS.join(" ").replace(/\w+=/g, "-c $&");
 
+/** The same for the superuser in an owner's database. An event trigger may call the owner's code, and only the superuser can prevent that. */
+export const SUPERUSER_OPTIONS = `${SESSION_OPTIONS} -c event_triggers=off`;
+
 /** The same for a session that must see the server's own values of two settings. A start-up option hides such a value. */
 export const DEFAULT_ACCESS_OPTIONS = SESSION_OPTIONS.replaceAll(
     / -c (default_transaction_read_only|synchronous_commit)=\w+/g,

@@ -1,6 +1,7 @@
 // What the program needs of an engine that is backed up by dumps. Each such engine has it in its own folder `pod/backup`.
 
 import type { Cluster } from "../cluster";
+import type { Code } from "../../owners";
 import type { Runner } from "../../runner";
 import type { Login } from "../store";
 import type { DataKind, Reference } from "../task";
@@ -23,6 +24,8 @@ export interface Dumper {
     readonly make: (dump: Dump) => Promise<void>;
     /** Checks a dump as far as the engine allows. Resolves to what was done, as a past participle: "restored on a private server". */
     readonly check: (dump: Dump) => Promise<string>;
+    /** The code of other roles that {@link load} could run as the superuser. Left out if it runs none. */
+    readonly code?: (dump: Dump) => Code[];
     /**
      * Loads a dump into a new cluster. Quorum's accounts and the application's user keep the new cluster's passwords. After an
      * interruption it is called again, and replaces what it has loaded.

@@ -5,6 +5,7 @@
 import type { Base } from "../catalogue";
 import { Damaged } from "../checksums";
 import { Refused } from "../../log";
+import { ownersRefusal } from "../../owners";
 import { findArchive, refuseOtherKind } from "../origin";
 import { archiveAt, ownCluster, type TaskContext, type WorkContext } from "../context";
 import { describeDamage, type Survey } from "../survey";
@@ -125,6 +126,8 @@ export async function loadOrigin(context: WorkContext, dumper: Dumper): Promise<
             `${error.message}. Restore that object, or set a quorum:origin.time before ${base.id} for an older dump`,
         );
     });
+    const refusal = ownersRefusal(dumper.code?.(dump) ?? [], task.origin?.owners ?? []);
+    if (refusal !== undefined) throw new Refused(refusal);
     await writeLoad(context, { ...load, stage: "begun" });
     pod.log("load the dump");
     await dumper.load(dump);

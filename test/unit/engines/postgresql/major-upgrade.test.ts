@@ -187,6 +187,7 @@ describe("the jobs", () => {
             timeout: 300,
             major: "18",
             isAnnounced: true,
+            owners: [],
             own: {},
             ...plan,
         });
@@ -227,11 +228,20 @@ describe("the jobs", () => {
         expect(api.record.upgrade).toBeUndefined();
     });
 
-    test("say what the upgrade has left", async () => {
+    test("ask for another try of what the upgrade has left, and fail if it stays", async () => {
         const upgrade = { ...upgradeAt("done"), notes: ["REINDEX has failed"] };
-        expect(await jobsOf({ major: "18", upgrade }).output("finish")).toBe(
-            "THE UPGRADE HAS LEFT THIS TO YOU: (1) REINDEX has failed",
+        const { api, output } = jobsOf({ major: "18", upgrade }, { owners: ["app"] });
+        const asked: unknown[] = [];
+        api.before = () => {
+            if (api.record.upgrade!.step !== "committed") return undefined;
+            asked.push(api.record.upgrade!.owners);
+            api.setRecord({ upgrade });
+            return undefined;
+        };
+        expect(await output("finish")).toMatch(
+            /^REFUSED: .* 18, but the upgrade is not complete: \(1\) REINDEX has failed\. .* run pulumi up again/,
         );
+        expect(asked).toEqual([["app"]]);
     });
 });
 

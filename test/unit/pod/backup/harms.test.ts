@@ -8,6 +8,7 @@ import { Archive } from "../../../../components/pod/backup/archive.js";
 import { sealed } from "../../../../components/pod/backup/checksums.js";
 import type { Replay } from "../../../../components/pod/backup/database.js";
 import type { Dump, Dumper } from "../../../../components/pod/backup/dumps/dumper.js";
+import type { Code } from "../../../../components/pod/owners.js";
 import { checkOrigin, loadOrigin } from "../../../../components/pod/backup/dumps/origin.js";
 import { type Files, LOCAL_FILES } from "../../../../components/pod/backup/files.js";
 import { fromArchive } from "../../../../components/pod/backup/origin.js";
@@ -108,7 +109,7 @@ class Bucket {
     }
 
     /** Resolves to the restored rows, or to the job's last line. */
-    public async restore(hasLog: boolean, time?: string): Promise<string> {
+    public async restore(hasLog: boolean, time?: string, code: Code[] = []): Promise<string> {
         const scene = new Scene();
         scene.api.put("configmaps", originStatus(scene.pod.cluster).name);
         let rows = "";
@@ -126,7 +127,10 @@ class Bucket {
             folder: LOCAL_FILES.emptied(`${this.scene.root}/work`),
             database: { open, includes, cannotOpen: () => undefined, storedSettings: {} },
         });
-        const dumper = { load: ({ folder }: Dump) => open(folder) } as unknown as Dumper;
+        const dumper = {
+            load: ({ folder }: Dump) => open(folder),
+            code: () => code,
+        } as unknown as Dumper;
         const work = hasLog
             ? fromArchive(context, { ...ORIGIN, time, trustOwners: false })
             : checkOrigin(context).then(() => loadOrigin(context, dumper));
@@ -234,5 +238,12 @@ test("of two archives with one name, none is chosen, and the refusal names the n
         bucket.objects.set(path.replace("/uid/", "/other/"), content);
     expect(await bucket.restore(true)).toMatch(
         /^REFUSED: shop has several archives.* shop\/uid \(of namespace sales, 1970.*; shop\/other /,
+    );
+});
+
+test("a dump with an owner's code is not loaded without an entry", async () => {
+    const bucket = await new Bucket(undefined).fill(false);
+    expect(await bucket.restore(false, undefined, [{ owner: "app", what: "its tables" }])).toMatch(
+        /^REFUSED: .* app by its tables\. .*\["owner:app"\]/,
     );
 });

@@ -1,13 +1,15 @@
 // Opens a copy of the data with a private server, and prepares it for a new cluster.
 
+import { randomUUID } from "node:crypto";
 import type { BackupContext, Replay } from "../../../../pod/backup/database";
 import type { Opened } from "../../../../pod/backup/opened";
 import { onCode, Refused } from "../../../../pod/log";
+import { MANAGED } from "../../../../pod/notes";
 import { writeShared } from "../../../../pod/shared-files";
 import { formatTime, MINUTE, SECOND, timeOn } from "../../../../pod/backup/time";
 import type { Clock } from "../../../../pod/wait";
 import { CODES } from "../answers";
-import { OWNER_ROLES, RESTORED } from "../plans";
+import { OWNER_ROLES, RESTORED, USERS_DATABASE } from "../plans";
 import { isDump, loadDump } from "./dump";
 import { lastEntry } from "./oplog";
 import { type Collection, type PrivateServer, TOLERANT } from "./private-server";
@@ -37,6 +39,7 @@ export async function open(context: BackupContext, data: string, log?: Replay): 
         renew: async (passwordOf) => {
             await renew(server, "admin", "quorum", passwordOf("admin"), ["root"]);
             await renew(server, kind.database, kind.database, passwordOf("app"), OWNER_ROLES);
+            await endOriginalLogins(server);
             // With these keys, the new cluster's administrator could sign a cluster time for the original.
             await server.client.db("admin").collection("system.keys").deleteMany({});
             writeShared(`${data}/${RESTORED}`, "");
@@ -129,6 +132,19 @@ async function notesOf(server: PrivateServer): Promise<string[]> {
                 `a verification cannot check these collections, because their names are not UTF-8: ${names}`,
         ),
     ];
+}
+
+/**
+ * The passwords of `users` are in the original's Secrets. MongoDB cannot lock an account, so each gets a password that nobody has. The new
+ * cluster's jobs set those of the accounts that it names.
+ */
+async function endOriginalLogins({ client }: PrivateServer): Promise<void> {
+    const home = client.db(USERS_DATABASE);
+    const filter = { "customData.note": { $regex: `^${MANAGED}` } };
+    const { users } = (await home.command({ usersInfo: 1, filter })) as {
+        users: { user: string }[];
+    };
+    for (const { user } of users) await home.command({ updateUser: user, pwd: randomUUID() });
 }
 
 /** An account that exists keeps its roles. */

@@ -3,7 +3,7 @@
 
 import { type Network, runEach, withSession } from "../network";
 import { type Login, namesOf, type Session } from "../session";
-import { DEFAULT_ACCESS_OPTIONS } from "../session-options";
+import { DEFAULT_ACCESS_OPTIONS, SUPERUSER_OPTIONS } from "../session-options";
 
 const QUERY_SECONDS = 5;
 const CATALOGUE_SECONDS = 120;
@@ -52,8 +52,17 @@ export class OwnServer {
         statement: string,
         seconds = CATALOGUE_SECONDS,
     ): Promise<string[]> {
-        const login = { ...this.login(seconds), database };
-        return withSession(this.network, login, (own) => namesOf(own, statement));
+        return this.inDatabase(database, (own) => namesOf(own, statement), seconds);
+    }
+
+    /** Opens a session in any database, for one piece of work. */
+    public inDatabase<T>(
+        database: string,
+        work: (session: Session) => Promise<T>,
+        seconds = CATALOGUE_SECONDS,
+    ): Promise<T> {
+        const login = { ...this.login(seconds), database, options: SUPERUSER_OPTIONS };
+        return withSession(this.network, login, work);
     }
 
     /** Opens a session that is read-only if the server's default says so. */

@@ -115,6 +115,8 @@ export class WriteAddress {
 
     private async resumePooler(): Promise<void> {
         await this.context.clock.sleep(ROUTING_SECONDS);
+        // A closed database would refuse the clients that wait. They are resumed when it opens (upgrade/index.ts).
+        if (this.context.member.record.upgrade?.isClosed) return;
         await this.context.pooler.resume("writes");
     }
 }

@@ -42,7 +42,7 @@ main((context) => {
             const history = parseHistory(timeline, await server.historyOf(system, timeline));
             return positionOf({ system, history, byte });
         },
-        open: (data, replay) => open(context, data, replay),
+        open: (data, replay, owners) => open(context, data, replay, owners),
         migration: migrationOf(context),
     };
 });

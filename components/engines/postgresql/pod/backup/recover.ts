@@ -12,6 +12,8 @@ import {
     writeShared,
 } from "../../../../pod/shared-files";
 import { log, messageOf, Refused } from "../../../../pod/log";
+import { MANAGED } from "../../../../pod/notes";
+import type { Allowed } from "../../../../pod/plans";
 import type { Process, Runner } from "../../../../pod/runner";
 import { type DataKind, FOLDERS } from "../../../../pod/backup/task";
 import { formatTime, type Time } from "../../../../pod/backup/time";
@@ -20,7 +22,9 @@ import { SESSION_OPTIONS } from "../session-options";
 import { PATHS } from "../../../../pod/paths";
 import { FOLLOWER, verifierOf } from "../accounts";
 import { programsOf } from "../plans";
-import { type AskNames, finishUpgrade, MARK, readOwners } from "../upgrade/afterwards";
+import { finishUpgrade, hideStale, MARK, readOwners } from "../upgrade/afterwards";
+import type { AskNames } from "../upgrade/databases";
+import { OwnersCode } from "../upgrade/owners";
 import { createTarget, type Directory, originLimitOf, pgUpgrade } from "../upgrade/pg-upgrade";
 import { QUERY_SECONDS } from "./clients";
 import { psql, quoteParameter } from "../sql";
@@ -91,19 +95,23 @@ export async function startServer(
     return server;
 }
 
-export async function open(context: BackupContext, data: string, replay?: Replay) {
+export async function open(
+    context: BackupContext,
+    data: string,
+    replay?: Replay,
+    owners: Allowed = [],
+) {
     const { runner, kind } = context;
     const major = majorOf(readText(`${data}/PG_VERSION`));
     const isOlder = major < majorOf(kind.version);
     const programs = isOlder ? await olderPrograms(runner, major) : "";
-    const needs = await needsOf(runner, data, programs);
+    let needs = needsOf(data);
     // ALTER SYSTEM of the original may name its archive, or its primary.
     writeShared(`${data}/postgresql.auto.conf`, "");
     fs.rmSync(`${data}/standby.signal`, { force: true });
     writeShared(`${data}/recovery.signal`, "");
     if (replay) completeSegments(data, replay);
     const recovery = {
-        ...needs,
         restore_command: replay ? `cp ${replay.folder}/%f %p 2>/dev/null` : "false",
         recovery_target_timeline: replay
             ? wal.pointOf(replay.position).history.at(-1)![0]
@@ -113,35 +121,55 @@ export async function open(context: BackupContext, data: string, replay?: Replay
     const stop =
         replay?.until === undefined ? undefined : stopFor(walOf(data, replay), replay.until);
     const target = replay?.until !== undefined && targetOf(replay.until, stop);
-    let server = await startServer(context, data, { ...recovery, ...target }, programs);
+    /** The WAL may have higher limits than the base backup. The control file has them when the server has failed for that reason. */
+    const recover = async (more: Settings): Promise<Process> => {
+        const started = await startServer(context, data, { ...needs, ...more }, programs);
+        if (!started.hasEnded() || !LACKS_ROOM.test(started.errors())) return started;
+        const higher = Object.entries(await limitsOf(runner, data, programs)).filter(
+            ([name, limit]) => limit > Number(needs[name] ?? 0),
+        );
+        if (higher.length === 0) return started;
+        needs = { ...needs, ...Object.fromEntries(higher) };
+        return recover(more);
+    };
+    let server = await recover({ ...recovery, ...target });
     if (/recovery ended before configured recovery target/.test(server.errors())) {
         // The WAL has no record after the target, so all of it is wanted.
-        server = await startServer(context, data, recovery, programs);
+        server = await recover(recovery);
     }
     if (server.hasEnded()) throw server.failure();
     if (replay && !/recovery stopping (before|after)/.test(server.errors()))
         refuseShortReplay(data, replay);
     await settleDrops(runner, kind, stop);
     if (isOlder) {
+        const search = new OwnersCode(runner, `${majorOf(kind.version)}`, owners);
+        await search.refuseAny(askNames(runner));
         const restoreOwners = await readOwners(askNames(runner));
         await server.stop("INT");
         server = await upgrade(context, { path: data, major: `${major}` }, needs);
         await restoreOwners(askNames(runner));
     }
-    const left = await finishAnyUpgrade(runner, kind);
+    const left = await finishAnyUpgrade(context, owners);
+    if (isOlder && left.length > 0) throw notUpgraded(left.join(". "), major);
     const result = opened(context, data, server);
     return { ...result, notes: async () => [...left, ...(await result.notes())] };
 }
 
 /** A base backup may also be from the time in which the original's primary was doing this. Resolves to what has failed. */
-async function finishAnyUpgrade(runner: Runner, { version }: DataKind): Promise<string[]> {
+async function finishAnyUpgrade(
+    { runner, kind }: BackupContext,
+    owners: Allowed,
+): Promise<string[]> {
     const ask = askNames(runner);
     if ((await ask("postgres", MARK.find)).length === 0) return [];
-    const on = { major: `${majorOf(version)}`, sockets: FOLDERS.run };
+    const on = { major: `${majorOf(kind.version)}`, sockets: FOLDERS.run, owners };
     const left = await finishUpgrade(runner, ask, on);
-    await ask("postgres", MARK.drop);
+    if (left.length === 0) await ask("postgres", MARK.drop);
     return left.map((note) => `after the upgrade, ${note}`);
 }
+
+const notUpgraded = (reason: string, major: number | string): Refused =>
+    new Refused(`${reason}. Start with quorum:version ${major}, fix that, and upgrade afterwards`);
 
 async function olderPrograms(runner: Runner, major: number): Promise<string> {
     await runner.run([`${programsOf(major)}/postgres`, "--version"]).catch(() => {
@@ -162,15 +190,13 @@ async function upgrade(context: BackupContext, old: Directory, needs: Settings) 
     const settings = { config_file: configure(runner, needs) };
     await pgUpgrade(runner, { old, next, sockets, settings }).catch((error: unknown) => {
         if (!(error instanceof Refused)) throw error;
-        throw new Refused(
-            `${error.message}. Start with quorum:version ${old.major}, fix that, and upgrade afterwards`,
-        );
+        throw notUpgraded(error.message, old.major);
     });
     fs.rmSync(old.path, { recursive: true });
     fs.renameSync(next.path, old.path);
     const server = await startServer(context, old.path, needs);
     if (server.hasEnded()) throw server.failure();
-    await askNames(runner)("postgres", MARK.create);
+    await hideStale(askNames(runner));
     return server;
 }
 
@@ -269,17 +295,25 @@ function completeSegments(data: string, { folder, files }: Replay): void {
 }
 
 /** The settings without which the data cannot be recovered or read. */
-async function needsOf(runner: Runner, data: string, programs: string): Promise<Settings> {
+const needsOf = (data: string): Settings => ({
+    max_prepared_transactions: 100,
+    // A server that opens without it deletes the times of all commits. The WAL may turn it on after the base backup.
+    track_commit_timestamp: "on",
+    shared_preload_libraries: librariesIn(readText(`${data}/postgresql.conf`)).join(),
+});
+
+/** A server without readers needs none of the original's limits, except for prepared transactions and their locks. */
+const LACKS_ROOM = /maximum number of prepared transactions reached|out of shared memory/;
+
+/** The original's limits, as far as the WAL is replayed. Their product is the room for locks. */
+async function limitsOf(runner: Runner, data: string, programs: string) {
     const control = await runner.run([`${programs}pg_controldata`, data]);
-    const configuration = readText(`${data}/postgresql.conf`);
+    const limit = (name: string) =>
+        Number(new RegExp(`${name} setting: *(\\d+)`).exec(control)![1]);
     return {
-        max_prepared_transactions: Math.max(
-            100,
-            Number(/max_prepared_xacts setting: *(\d+)/.exec(control)![1]),
-        ),
-        // A server that starts without it deletes the times of all commits.
-        track_commit_timestamp: /track_commit_timestamp setting: *on/.test(control) ? "on" : "off",
-        shared_preload_libraries: librariesIn(configuration).join(),
+        max_connections: limit("max_connections"),
+        max_prepared_transactions: limit("max_prepared_xacts"),
+        max_locks_per_transaction: limit("max_locks_per_xact"),
     };
 }
 
@@ -333,6 +367,10 @@ async function rollBackPrepared(runner: Runner): Promise<void> {
     }
 }
 
+/** The passwords of `users` and Kine's are in the original's Secrets. The new cluster's jobs set those of the accounts that it names. */
+const LOCKING_ORIGINAL_LOGINS = `SELECT format('ALTER ROLE %I NOLOGIN PASSWORD NULL', rolname) FROM pg_roles
+    WHERE rolname = 'kine' OR shobj_description(oid, 'pg_authid') ^@ '${MANAGED}' \\gexec`;
+
 export function opened(context: BackupContext, data: string, server: Process): Opened {
     const [{ runner }, { database }] = [context, context.kind];
     const sql = (statements: string) => psql(runner, socketOf("postgres"), statements);
@@ -370,6 +408,7 @@ export function opened(context: BackupContext, data: string, server: Process): O
             );
             await sql(`SELECT format('ALTER ROLE %I PASSWORD %L', rolname, verifier)
                 FROM (VALUES ${values.join()}) AS given (name, verifier) JOIN pg_roles ON rolname = name \\gexec`);
+            await sql(LOCKING_ORIGINAL_LOGINS);
             if (await sql(`SELECT 1 FROM pg_roles WHERE rolname = '${FOLLOWER}' AND rolcanlogin`)) {
                 // A backup may be from the minutes in which a cutover has closed the database.
                 await sql(`ALTER DATABASE "${database}" ALLOW_CONNECTIONS true`);

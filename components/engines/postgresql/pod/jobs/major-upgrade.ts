@@ -50,6 +50,11 @@ async function upgrade(job: MajorUpgradeJob, members: Members): Promise<void> {
     if (current !== major || record.upgrade?.step === "committed") {
         await job.step("start the new version");
         await job.await("not all members follow the primary", () => leaderOfAll(job, members));
+        await job.await(
+            "a database takes no clients, because the primary has not rebuilt its unique indexes on text",
+            async () => !(await job.lookAtRecord()).upgrade?.isClosed,
+            () => progressOf(job, members),
+        );
     }
     job.log(`done: the members run PostgreSQL ${major}`);
 }
@@ -80,6 +85,7 @@ async function request(job: MajorUpgradeJob, members: Members, current: string):
     await job.changeRecord(({ upgrade, major, version, clusterId }) => {
         const asked: MajorUpgrade = {
             ...{ attempt: version, from: clusterId, major: job.plan.major, primary },
+            owners: job.plan.owners,
             ...{ step: "check", ready: [], beats: {}, notes: [] },
         };
         return isUndecided(upgrade) || major !== current ? {} : { upgrade: asked };
@@ -106,21 +112,31 @@ async function follow(job: MajorUpgradeJob): Promise<void> {
     );
 }
 
+async function progressOf(job: MajorUpgradeJob, members: Members): Promise<string | undefined> {
+    const { leader } = await members.view(job.record);
+    const [index] = leader ? await members.rows<{ state: string }>(leader, REINDEXING) : [];
+    return index && `, index ${index.state}`;
+}
+
 async function finish(job: MajorUpgradeJob, members: Members): Promise<void> {
+    const { owners, major } = job.plan;
+    await job.changeRecord(({ upgrade }) =>
+        upgrade?.step === "done" && upgrade.notes.length > 0
+            ? { upgrade: { ...upgrade, step: "committed", owners } }
+            : {},
+    );
     await job.await(
         "the primary has not updated statistics, extensions and indexes on text",
         async () => (await job.lookAtRecord()).upgrade?.step !== "committed",
-        async () => {
-            const { leader } = await members.view(job.record);
-            const [index] = leader ? await members.rows<{ state: string }>(leader, REINDEXING) : [];
-            return index && `, index ${index.state}`;
-        },
+        () => progressOf(job, members),
     );
     const { upgrade } = job.record;
-    const notes = upgrade?.step === "done" ? upgrade.notes : [];
-    job.log(
-        notes.length === 0
-            ? "done: no statistics, extensions or indexes wait for an update"
-            : `THE UPGRADE HAS LEFT THIS TO YOU: ${notes.map((note, at) => `(${at + 1}) ${note}`).join(". ")}`,
-    );
+    if (upgrade?.step === "done" && upgrade.notes.length > 0) {
+        const all = upgrade.notes.map((note, at) => `(${at + 1}) ${note}`).join(". ");
+        throw new Refused(
+            `the database runs PostgreSQL ${major}, but the upgrade is not complete: ${all}. No query uses an index that was not rebuilt. ` +
+                "Remove the causes, and run pulumi up again.",
+        );
+    }
+    job.log("done: no statistics, extensions or indexes wait for an update");
 }

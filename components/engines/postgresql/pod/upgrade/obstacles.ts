@@ -7,7 +7,7 @@ import type { Pod, Tools } from "../../../../pod/pod";
 import type { Report } from "../../../../pod/report";
 import { CommandError } from "../../../../pod/runner";
 import { FOLLOWER } from "../accounts";
-import { type AskNames, DATABASES } from "./afterwards";
+import { type AskNames, DATABASES } from "./databases";
 import { LIBRARIES, missingLibraries, PROGRAM_SECONDS } from "./libraries";
 import { commandOf } from "./pg-upgrade";
 

@@ -8,7 +8,7 @@ import type { Tools } from "../../../../pod/pod";
 import { CommandError } from "../../../../pod/runner";
 import { readBytes, readTextIfAny, writeShared } from "../../../../pod/shared-files";
 import { programsOf, type ServerSettings, SQL_PORT } from "../plans";
-import { SESSION_OPTIONS } from "../session-options";
+import { SUPERUSER_OPTIONS } from "../session-options";
 
 /** A data directory, and the major version that it has or gets. */
 export interface Directory {
@@ -39,7 +39,7 @@ export const optionsOf = (settings: ServerSettings): string[] =>
     Object.entries(settings).map(([name, value]) => `--${name}=${value}`);
 
 /** A dump must have its database's encoding: statistics contain values, and those of SQL_ASCII need not be UTF-8. */
-const OPTIONS = SESSION_OPTIONS.replace("-c client_encoding=UTF8", "");
+const OPTIONS = SUPERUSER_OPTIONS.replace("-c client_encoding=UTF8", "");
 
 /** The command line of a program of one major version. Its messages are in English, and no setting of a database's owner reaches it. */
 export const commandOf = (major: string, program: string, ...args: string[]): string[] => [

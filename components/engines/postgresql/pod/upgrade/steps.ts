@@ -4,8 +4,8 @@
 //   stop        The primary stops. No replica is promoted from now on.
 //   convert     The primary runs pg_upgrade. The replicas stop at its last checkpoint.
 //   link        Each replica links its own files into a copy of the new catalogue. A majority confirms one write, without any client.
-//   committed   The new data is the cluster's. The members start with it.
-//   done        Extensions and statistics are updated.
+//   committed   The new data is the cluster's. The members start with it, and the leader rebuilds indexes and updates extensions.
+//   done        That has ended. If it has left notes, the job asks for another try by writing `committed` again.
 //
 // Until `committed` no table of the old data has changed, on any member. So anyone may write `failed` instead, and the members start with
 // the old data. The API server accepts only one of these two writes.

@@ -45,19 +45,22 @@ async function connect({ runner, cluster }: Dump) {
     };
 }
 
+const unquoted = (name: string): string => name.replace(/^"(.*)"$/s, "$1").replaceAll('""', '"');
+const isBuiltIn = (role: string): boolean => BUILT_IN.includes(role) || role.startsWith("yb_");
+
 /**
  * The statements of `ysql_dumpall --roles-only` that a cluster with these roles can run. Existing roles are not created again. YugabyteDB's
- * own roles stay as they are, and the application's user keeps its password.
+ * own roles stay as they are, and the application's user and Kine do not get the original's passwords.
  */
 export function newRoles(statements: string, existing: readonly string[], application: string) {
     const rewritten = (line: string): string | [] => {
         const [, verb, name] =
             /^(CREATE|ALTER) ROLE ("(?:[^"]|"")*"|\w+)(?:;| WITH )/.exec(line) ?? [];
-        const role = name?.replace(/^"(.*)"$/, "$1").replaceAll('""', '"');
-        if (role === undefined) return line;
+        if (name === undefined) return line;
+        const role = unquoted(name);
         if (verb === "CREATE") return existing.includes(role) ? [] : line;
-        if (BUILT_IN.includes(role) || role.startsWith("yb_")) return [];
-        return role === application ? line.replace(/ PASSWORD '[^']*'/, "") : line;
+        if (isBuiltIn(role)) return [];
+        return [application, "kine"].includes(role) ? line.replace(/ PASSWORD '[^']*'/, "") : line;
     };
     return statements.split("\n").flatMap(rewritten).join("\n");
 }
@@ -94,6 +97,17 @@ export const dumper: Dumper = {
 
     // Only a second universe could load the dump.
     check: () => Promise.resolve("compared with its checksum, and not restored"),
+
+    // Only a server could tell which role has code in a dump, so each one counts.
+    code: ({ folder }) =>
+        [
+            ...readText(`${folder}/roles.sql`).matchAll(
+                /^ALTER ROLE ("(?:[^"]|"")*"|\w+) WITH NOSUPERUSER/gm,
+            ),
+        ]
+            .map(([, name]) => unquoted(name!))
+            .filter((role) => !isBuiltIn(role))
+            .map((owner) => ({ owner, what: "the constraints and indexes in the dump" })),
 
     load: async (dump) => {
         const { folder, cluster } = dump;

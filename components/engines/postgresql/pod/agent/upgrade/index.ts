@@ -28,8 +28,10 @@ export class Upgrades {
     public async round(term: Term | undefined): Promise<void> {
         await this.followRecord();
         // A term has its timeline when the promotion is complete.
-        if (term?.timeline === undefined || term === this.finishedIn) return;
-        await this.finish();
+        if (term?.timeline === undefined) return;
+        const isAsked = this.context.member.record.upgrade?.step === "committed";
+        if (term === this.finishedIn && !isAsked) return;
+        await this.finish(isAsked);
         this.finishedIn = term;
     }
 
@@ -139,18 +141,31 @@ export class Upgrades {
         }
     }
 
-    /** Each leader looks once whether an upgrade has left work. */
-    private async finish(): Promise<void> {
-        const { member, server, data } = this.context;
-        if ((await server.rows(MARK.find)).length === 0) return;
-        const on = { major: data.major, sockets: member.plan.own.sockets };
+    /** Each leader looks once whether an upgrade has left work, and again when the job asks for another try. */
+    private async finish(isAsked: boolean): Promise<void> {
+        const { member, server, data, pooler } = this.context;
+        const isMarked = (await server.rows(MARK.find)).length > 0;
+        if (!isMarked && !isAsked) return;
+        const { upgrade } = await member.readRecord();
+        const report = (changes: Partial<MajorUpgrade>) =>
+            member.changeRecord(({ upgrade: now }) =>
+                now?.step === "committed" ? { upgrade: { ...now, ...changes } } : {},
+            );
         const ask = (database: string, statement: string) =>
             server.names(database, statement, REINDEX_SECONDS);
-        const notes = await finishUpgrade(await member.pod.tools(), ask, on);
+        const onOpen = async () => {
+            await report({ isClosed: false });
+            if (upgrade?.isClosed) await pooler.resume("writes");
+        };
+        // Without the mark, another try has nothing to do. The first one has: with `durability: async`, this member may lack that write.
+        const isDue = isMarked || (upgrade?.step === "committed" && upgrade.notes.length === 0);
+        const on = { major: data.major, sockets: member.plan.own.sockets, onOpen };
+        const owners = upgrade?.owners ?? [];
+        const notes = isDue
+            ? await finishUpgrade(await member.pod.tools(), ask, { ...on, owners })
+            : [];
         for (const note of notes) member.log(`after the upgrade: ${note}`);
-        await member.changeRecord(({ upgrade }) =>
-            upgrade?.step === "committed" ? { upgrade: { ...upgrade, step: "done", notes } } : {},
-        );
-        await ask("postgres", MARK.drop);
+        await report({ step: "done", notes });
+        if (notes.length === 0) await ask("postgres", MARK.drop);
     }
 }

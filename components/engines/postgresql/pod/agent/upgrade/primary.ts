@@ -2,23 +2,24 @@
 
 import { podOf } from "../../../../../plan/names";
 import { Refused } from "../../../../../pod/log";
-import type { Tools } from "../../../../../pod/pod";
 import { without } from "../../../../../pod/record";
-import { CommandError } from "../../../../../pod/runner";
 import { waitFor } from "../../../../../pod/wait";
 import { ARCHIVE_SLOT } from "../../backup/slot";
 import { quoteName } from "../../sql";
-import { MARK, readOwners } from "../../upgrade/afterwards";
+import { hideStale, marking, readOwners } from "../../upgrade/afterwards";
+import type { Hidden } from "../../upgrade/indexes";
 import { refuseObstacles } from "../../upgrade/obstacles";
-import { commandOf, copyConfiguration, createTarget, pgUpgrade } from "../../upgrade/pg-upgrade";
+import { OwnersCode } from "../../upgrade/owners";
+import { commandOf, copyConfiguration, createTarget } from "../../upgrade/pg-upgrade";
+import { originLimitOf, pgUpgrade } from "../../upgrade/pg-upgrade";
 import { SILENT_SECONDS } from "../../upgrade/steps";
 import { OwnServer } from "../own-server";
 import { CHECKPOINT_SECONDS, drainPooler } from "../stop";
 import { type Attempt, folderOf } from "./attempt";
 import { pack } from "./catalogue";
+import { TRIAL_SECONDS, trySchema } from "./trial";
 
-/** Time limits, in seconds: of each program of the trial, and of a statement. */
-const TRIAL_SECONDS = 3600;
+/** The time limit of a statement, in seconds. */
 const STATEMENT_SECONDS = 60;
 /** While writes are stopped, a step may take ten times as long as the trial did, and so many seconds more. */
 const SPARE_SECONDS = 120;
@@ -36,8 +37,7 @@ export async function leadUpgrade(attempt: Attempt): Promise<void> {
     const before = await readBefore(server);
     await stop(attempt);
     await convert(attempt, seconds);
-    await confirm(attempt, before, seconds);
-    await commit(attempt);
+    await commit(attempt, await confirm(attempt, before, seconds));
     member.log(`the upgrade to PostgreSQL ${attempt.next.major} is committed`);
 }
 
@@ -50,48 +50,6 @@ async function check(attempt: Attempt): Promise<void> {
     await createTarget(tools, old, next);
     await pgUpgrade(tools, { old, next, sockets, isCheck: true, seconds: TRIAL_SECONDS });
     await trySchema(attempt, tools);
-}
-
-/**
- * Loads the catalogue into a server of the new version, as pg_upgrade will. Its option --check does not do that, so it misses a view on a
- * column that the new catalogue lacks.
- */
-async function trySchema(attempt: Attempt, tools: Tools): Promise<void> {
-    const { context, old, next, sockets } = attempt;
-    const trial = { ...next, path: `${folderOf(context)}/trial` };
-    const dump = `--file=${trial.path}/schema.sql`;
-    const run = (program: string, host: string, ...args: string[]) =>
-        tools.run(
-            commandOf(next.major, program, `--host=${host}`, "--username=postgres", ...args),
-            {
-                seconds: TRIAL_SECONDS,
-            },
-        );
-    await createTarget(tools, old, trial);
-    await run(
-        ...["pg_dumpall", context.member.plan.own.sockets, dump, "--no-sync"],
-        ...["--binary-upgrade", "--no-data", "--statistics", "--quote-all-identifiers"],
-        `--lock-wait-timeout=${STATEMENT_SECONDS * 1000}`,
-    );
-    const cheap = { listen_addresses: "", fsync: "off", max_wal_size: "64MB", wal_keep_size: "0" };
-    const server = await attempt.startServer(tools, trial, cheap, "-b");
-    try {
-        const strict = ["--no-psqlrc", "--quiet", "--output=/dev/null", "--set=ON_ERROR_STOP=1"];
-        await run("psql", sockets, dump, ...strict, "--dbname=postgres");
-    } catch (error) {
-        if (!(error instanceof CommandError)) throw error;
-        // The server's log has the statement. That of a role would have its password.
-        const [, reason = error.message, statement = ""] =
-            /ERROR: {2}(.*)[^]*?STATEMENT: {2}(?:--.*\s+)*(.*?)(?: PASSWORD .*)?$/m.exec(
-                server.errors(),
-            ) ?? [];
-        throw new Refused(
-            `PostgreSQL ${next.major} does not take the schema: ${reason}, in: ${statement.trim()}. Change or drop that object`,
-        );
-    } finally {
-        await attempt.stopPrograms();
-        await context.data.removeFolder(trial.path);
-    }
 }
 
 async function awaitReplicas(attempt: Attempt, what: string, seconds: number): Promise<void> {
@@ -135,9 +93,22 @@ async function stop(attempt: Attempt): Promise<void> {
     await attempt.change(() => ({ step: "convert", checkpoint }));
 }
 
+/** An owner may have added code since the trial. This starts the old server as pg_upgrade does, without clients. */
+async function refuseLateCode(attempt: Attempt): Promise<void> {
+    const { context, old, sockets, upgrade } = attempt;
+    const tools = await attempt.tools();
+    const alone = { listen_addresses: "", max_slot_wal_keep_size: "-1" };
+    await attempt.startServer(tools, old, { ...alone, ...originLimitOf(old.major) }, "-b");
+    const server = new OwnServer(context.network, sockets);
+    const search = new OwnersCode(tools, upgrade.major, upgrade.owners ?? []);
+    await search.refuseAny(server.names.bind(server));
+    await attempt.stopPrograms();
+}
+
 async function convert(attempt: Attempt, seconds: number): Promise<void> {
     const { context, old, next, sockets } = attempt;
     context.data.prepareStart();
+    await refuseLateCode(attempt);
     copyConfiguration(old, next);
     attempt.mayLeaveServer = true;
     await pgUpgrade(await attempt.tools(), { old, next, sockets, seconds }).catch(
@@ -156,7 +127,7 @@ hostssl replication replication all scram-sha-256
 hostssl postgres postgres all scram-sha-256 clientcert=verify-ca
 `;
 
-/** Rights on the whole server. pg_upgrade creates the owners' objects as the superuser, which can run their code (SECURITY.md). */
+/** Rights on the whole server. pg_upgrade runs the code of the owners that quorum:allowChanges names as the superuser. */
 const RIGHTS = `SELECT format('%I %s', rolname, right_) AS name FROM pg_roles r, LATERAL (
         SELECT unnest(ARRAY[CASE WHEN rolsuper THEN 'SUPERUSER' END, CASE WHEN rolcreaterole THEN 'CREATEROLE' END,
             CASE WHEN rolreplication THEN 'REPLICATION' END, CASE WHEN rolbypassrls THEN 'BYPASSRLS' END])
@@ -169,11 +140,11 @@ const readBefore = async (server: OwnServer) => ({
 });
 type Before = Awaited<ReturnType<typeof readBefore>>;
 
-/** It changes only the catalogue, which the old data does not share. */
-const FIRST_WRITE = ["SET synchronous_commit = remote_apply", MARK.create];
-
-/** Runs the new version without clients, until a majority has applied a write and every replica has its new directory. */
-async function confirm(attempt: Attempt, before: Before, seconds: number): Promise<void> {
+/**
+ * Runs the new version without clients, until a majority has applied its writes and every replica has its new directory. These writes
+ * change only the catalogue, which the old data does not share.
+ */
+async function confirm(attempt: Attempt, before: Before, seconds: number): Promise<Hidden> {
     const { context, next, sockets, confirming } = attempt;
     const tools = await attempt.tools();
     const names = confirming.map((member) => quoteName(podOf(member))).join();
@@ -190,17 +161,20 @@ async function confirm(attempt: Attempt, before: Before, seconds: number): Promi
         throw new Refused(
             `roles have new rights: ${gained.join(", ")}. An owner of a database may have planted code for that: find it first (SECURITY.md)`,
         );
-    await before.restoreOwners((database, text) => server.names(database, text, SILENT_SECONDS));
-    await server.run(SILENT_SECONDS, FIRST_WRITE);
+    const ask = (database: string, text: string) => server.names(database, text, SILENT_SECONDS);
+    await before.restoreOwners(ask);
+    const hidden = await hideStale(ask);
+    await server.run(SILENT_SECONDS, ["SET synchronous_commit = remote_apply", marking(hidden)]);
     await attempt.stopPrograms();
+    return hidden;
 }
 
 /** The new data has another system identifier, and its timelines begin again. */
-async function commit(attempt: Attempt): Promise<void> {
+async function commit(attempt: Attempt, { closed }: Hidden): Promise<void> {
     const { context, next } = attempt;
     const control = await context.data.run(commandOf(next.major, "pg_controldata", next.path));
     const clusterId = /^Database system identifier: *(\d+)$/m.exec(control)![1]!;
-    await attempt.change(() => ({ step: "committed" }), {
+    await attempt.change(() => ({ step: "committed", isClosed: closed.length > 0 }), {
         ...{ clusterId, major: next.major },
         ...{ timelines: {}, positions: {}, elected: "", copying: "" },
     });
