@@ -3,12 +3,13 @@
 //   1. The new cluster is closed to all but the replication. So nothing else changes what step 2 has read.
 //   2. Every row is compared, while clients still write to the old server.
 //   3. The old database is closed. The time without writes begins.
-//   4. Definitions, obstacles and sequences are compared again. So are the tables that may have changed beside the replication, and as
-//      many others as a few seconds allow. The result names the doubtful tables that are left.
+//   4. Definitions, obstacles and sequences are compared again. So are all doubtful tables, those that may have changed beside the
+//      replication, and as many others as a second allows. If that would stop writes for too long, the cutover is refused.
 //   5. Neither side may show a later write. Then the new cluster is opened.
 //
 // The caller opens both sides again after an error.
 
+import { allowance } from "../../jobs/job";
 import { messageOf, Refused } from "../../log";
 import { SECOND, type Time, timeOn } from "../time";
 import { catchUp, compare, compareDefinitions, type Observer, type Reading } from "./comparison";
@@ -24,8 +25,10 @@ import { about } from "./source";
 
 /** How long the new cluster may take to catch up, in seconds: while clients write, while they wait, and before it is looked at again. */
 const PATIENCE = { open: 120, closed: 20, round: 5 };
-/** The seconds without writes until which tables are read again: any table, a doubtful one, and those that must be. */
-const BUDGET = { spare: 1, doubtful: 3, needed: 10 };
+/** The seconds without writes until which tables are read again: any table, and by default those that must be. */
+const BUDGET = { spare: 1, needed: 10 };
+/** The entry that a refusal offers has so many times the measured seconds, because the next measurement differs. */
+const MARGIN = 1.5;
 
 /** What was compared, and when. */
 export interface Proof {
@@ -76,8 +79,9 @@ async function lastingDifferences(link: Link, { clock, log }: Observer): Promise
     return found;
 }
 
-/** Resolves when the new cluster takes writes. */
-export async function cutOver(link: Link, journal: Journal): Promise<Proof> {
+/** Resolves when the new cluster takes writes. `downtime` is the seconds for which quorum:allowChanges lets it read tables without writes. */
+export async function cutOver(link: Link, journal: Journal, downtime = 0): Promise<Proof> {
+    const budget = Math.max(BUDGET.needed, downtime);
     const { clock } = journal;
     refuse(await lastingDifferences(link, journal));
     await catchUp(link, PATIENCE.open);
@@ -85,6 +89,10 @@ export async function cutOver(link: Link, journal: Journal): Promise<Proof> {
     await link.closeNew();
     const { began, ended, readings, differences } = await compare(link, journal);
     refuse(differences);
+    refuseLongReading(
+        readings.filter(({ isDoubtful }) => isDoubtful),
+        budget,
+    );
     await catchUp(link, PATIENCE.open);
 
     await journal.enter({ name: "closing" });
@@ -93,59 +101,58 @@ export async function cutOver(link: Link, journal: Journal): Promise<Proof> {
     await catchUp(link, PATIENCE.closed);
     const definitions = await link.describe();
     refuse([...asObstacles(await link.obstacles()), ...differencesIn(definitions)]);
-    const { tables, rows, again, note } = await compareAgain(link, readings, journal);
+    const { tables, rows, again } = await compareAgain(link, readings, budget, journal);
     refuse(differencesIn(await link.carrySequences()));
     refuse(asObstacles(await link.laterWrites()));
 
-    const notes = [...(note === undefined ? [] : [note]), ...definitions.notes];
-    const proof = { began, ended, tables, rows, closedAt, again, notes };
+    const proof = { began, ended, tables, rows, closedAt, again, notes: definitions.notes };
     await journal.enter({ name: "finishing", at: timeOn(clock), proof });
     await link.finish();
     return proof;
 }
 
+/** Refuses if the tables that must be read without writes take more than so many seconds. */
+function refuseLongReading(
+    tables: readonly Pick<Reading, "name" | "seconds">[],
+    budget: number,
+): void {
+    const seconds = tables.reduce((sum, table) => sum + table.seconds, 0);
+    if (seconds <= budget) return;
+    const names = tables.toSorted((a, b) => b.seconds - a.seconds).map(({ name }) => name);
+    const text = (list: string) =>
+        `${list} must be compared again while nobody writes, and that takes about ${Math.ceil(seconds)} s. They are doubtful (docs/migrate.md, ` +
+        '"The comparison"), or were altered or locked during the cutover. If writes may stop for so long, add ' +
+        allowance("downtime", `${Math.ceil(seconds * MARGIN)}s`);
+    refuse(asObstacles([about(names, text)!]));
+}
+
 /** Reads tables again, now that nobody writes. */
-async function compareAgain(link: Link, readings: readonly Reading[], { clock, log }: Observer) {
+async function compareAgain(
+    link: Link,
+    readings: readonly Reading[],
+    budget: number,
+    { clock }: Observer,
+) {
     const earlier = new Map(readings.map((reading) => [reading.name, reading]));
     const tables = (await link.tables()).map((table) => {
         const { isSettled, stamp, seconds = 0, rows = 0 } = earlier.get(table.name) ?? {};
-        return { table, seconds, rows, isNeeded: !isSettled || stamp !== table.stamp };
+        const isNeeded = table.isDoubtful || !isSettled || stamp !== table.stamp;
+        return { table, name: table.name, seconds, rows, isNeeded };
     });
     const needed = tables.filter(({ isNeeded }) => isNeeded);
-    if (needed.reduce((sum, { seconds }) => sum + seconds, 0) > BUDGET.needed) {
-        const names = needed.map(({ table }) => table.name);
-        const text = (list: string) =>
-            `${list} could not be compared while clients wrote, and are too large to be compared without writes. Wait until long ` +
-            "transactions and changes of these tables have ended";
-        refuse(asObstacles([about(names, text)!]));
-    }
-    const spare = tables
-        .filter(({ isNeeded }) => !isNeeded)
-        .sort(
-            (a, b) =>
-                Number(b.table.isDoubtful) - Number(a.table.isDoubtful) || a.seconds - b.seconds,
-        );
-    const [start, left] = [timeOn(clock), [] as string[]];
+    refuseLongReading(needed, budget);
+    const spare = tables.filter(({ isNeeded }) => !isNeeded).sort((a, b) => a.seconds - b.seconds);
+    const end = timeOn(clock) + BUDGET.spare * SECOND;
     const differences: Difference[] = [];
     let again = 0;
     let rows = tables.reduce((sum, reading) => sum + reading.rows, 0);
     for (const { table, seconds, isNeeded, rows: before } of [...needed, ...spare]) {
-        const end = start + (table.isDoubtful ? BUDGET.doubtful : BUDGET.spare) * SECOND;
-        if (!isNeeded && timeOn(clock) + seconds * SECOND > end) {
-            if (table.isDoubtful) left.push(table.name);
-            continue;
-        }
+        if (!isNeeded && timeOn(clock) + seconds * SECOND > end) continue;
         const both = (await link.checksums(table, false))!;
         differences.push(...rowDifferences(table.name, both));
         rows += both.old.rows - before;
         again++;
     }
     refuse(differences);
-    for (const name of left) log(`NOT COMPARED AGAIN: ${name}`);
-    const note = about(
-        left,
-        (names) =>
-            `the last writes to ${names} were NOT compared, and replication can change such rows (docs/migrate.md): compare the rows that were written during the cutover, before you delete the old server`,
-    );
-    return { tables: tables.length, rows, again, note };
+    return { tables: tables.length, rows, again };
 }

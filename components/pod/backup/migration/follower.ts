@@ -185,7 +185,8 @@ class Follower {
         };
         const { clock, log } = this.pod;
         try {
-            const proof = await cutOver(link, { clock, log, onTable, enter });
+            const downtime = this.context.task.origin?.downtime;
+            const proof = await cutOver(link, { clock, log, onTable, enter }, downtime);
             writer.note({
                 stage: undefined,
                 done: { at: this.context.now(), proof, isResumed: false, isWithdrawn: false },

@@ -65,7 +65,7 @@ describe("a cutover", () => {
     let date = 0;
 
     /** Resolves to the verbs and stages in their order, and to the refusal. `closed` has the answers while the old database is closed. */
-    async function run(open: object, closed: object = {}) {
+    async function run(open: object, closed: object = {}, downtime?: number) {
         const calls: string[] = [];
         const answers = {
             ...{
@@ -94,7 +94,7 @@ describe("a cutover", () => {
             onTable: () => Promise.resolve(),
             enter: ({ name }: { name: string }) => Promise.resolve(void calls.push(name)),
         };
-        return cutOver(new Proxy({}, { get: verb }) as Link, journal).then(
+        return cutOver(new Proxy({}, { get: verb }) as Link, journal, downtime).then(
             (proof) => ({ calls, proof, refusal: undefined }),
             (error: unknown) => ({ calls, proof: undefined, refusal: String(error) }),
         );
@@ -139,18 +139,21 @@ describe("a cutover", () => {
     });
 
     test.each([
-        [2, "is refused", /table t has other values/],
-        [4, "says that it has not compared it", /the last writes to t were NOT compared/],
+        [4, undefined, /table t has other values/, true],
+        [40, undefined, /t must be compared again .* about 40 s.* \["downtime:60s"\]/, false],
+        [40, 60, /table t has other values/, true],
     ])(
-        "with a doubtful table that differs late and takes %i s to read, %s",
-        async (seconds, _, text) => {
+        "never passes a doubtful table that differs late, takes %i s to read, and may take %s",
+        async (seconds, downtime, text, isClosed) => {
             const tables = [{ name: "t", bytes: 1, stamp: "", isDoubtful: true }];
             const slow = () => ((date += seconds * 1000), rows("a"));
-            const { refusal, proof } = await run(
+            const { refusal, calls } = await run(
                 { tables, checksums: slow },
                 { tables, checksums: rows("b") },
+                downtime,
             );
-            expect(refusal ?? proof.notes.join()).toMatch(text);
+            expect(refusal).toMatch(text);
+            expect(calls.includes("closeOld")).toBe(isClosed);
         },
     );
 
