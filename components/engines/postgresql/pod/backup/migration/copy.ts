@@ -255,6 +255,8 @@ function complete(
         // The owners' code may have changed the settings of their own roles.
         await outside.run("DELETE FROM pg_db_role_setting WHERE setrole <> 0");
         await copyStored(old, outside, database);
+        // The code and the tables of former superusers now belong to ordinary roles. An event trigger of later days may still use them.
+        await outside.run("ALTER ROLE postgres SET event_triggers = off");
         const pairs = await Session.with(local("postgres", database), async (target) => {
             const sessions = { old, new: target };
             const found = pairsOf(definitions, await propertiesOfNew(sessions));

@@ -71,7 +71,11 @@ const OF_RELATIONS: Record<string, (names: string) => string> = {
 const OF_OBJECTS: Record<string, (names: string) => string> = {
     [`SELECT quote_ident(evtname) FROM pg_event_trigger o WHERE ${notOfExtension("pg_event_trigger")}`]:
         (names) =>
-            `the event triggers ${names} would run in the sessions of superusers: drop them, and create them again after the cutover`,
+            `the event triggers ${names} would run in the sessions of superusers: drop them with their functions, and create both again after the cutover`,
+    // A copied function belongs to an ordinary role, which could replace the code of an event trigger that is created later.
+    [`SELECT o.oid::regprocedure::text FROM pg_proc o WHERE o.oid >= 16384 AND prorettype = 'event_trigger'::regtype
+        AND ${notOfExtension("pg_proc")} AND NOT ${isTemporary("o.tableoid", "o.oid")}`]: (names) =>
+        `the functions ${names} are for event triggers, and would belong to an ordinary role: drop them, and create them again as the superuser after the cutover`,
     [`WITH granted AS (SELECT roleid::regrole::text, member::regrole::text FROM pg_auth_members WHERE pg_get_userbyid(member) ~ '^pg_'),
             usual AS (SELECT unnest('{pg_read_all_settings,pg_read_all_stats,pg_stat_scan_tables}'::text[]), 'pg_monitor')
         SELECT roleid FROM ((TABLE granted EXCEPT TABLE usual) UNION (TABLE usual EXCEPT TABLE granted)) AS changed`]:
