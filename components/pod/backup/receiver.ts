@@ -26,6 +26,7 @@ import {
     writeStatus,
 } from "./context";
 import { isRepaired, type Trouble } from "./status";
+import { otherSettings } from "./stored-settings";
 import { describeDamage, type LogIndex, type Survey } from "./survey";
 import { MINUTE, SECOND, type Time } from "./time";
 import { type Clock, waitFor } from "../wait";
@@ -132,7 +133,7 @@ export class Receiver {
             await this.takeOver();
             void this.keepAuditing();
         }
-        this.refuseOlderRelease();
+        this.refuseOtherServer();
         const listed = this.survey!.pieces.at(-1)?.chain ?? 0;
         // Receivers of earlier releases do not check who the writer is. Their chain would hide this one.
         if (this.head && listed > this.head.piece.chain)
@@ -286,14 +287,17 @@ export class Receiver {
         return { bases, pieces: [...pieces, ...later] };
     }
 
-    private refuseOlderRelease(): void {
-        const { bases } = this.survey!;
+    /** A restore replays the log on a server that is like the one of its base backup. */
+    private refuseOtherServer(): void {
+        const [{ bases }, { database, task }] = [this.survey!, this.context];
         const base = bases.findLast(({ log }) => log && log.chain === this.head?.piece.chain);
-        if (base && this.context.database.cannotOpen(base.version) !== undefined) {
+        if (base && database.cannotOpen(base.version) !== undefined) {
             throw new Gap(
                 `the database was upgraded, and a server of ${base.version} could not replay its new log`,
             );
         }
+        const [changed] = base ? otherSettings(database.storedSettings, base, task.cluster) : [];
+        if (changed) throw new Gap(`quorum:settings.${changed[0]} has changed what is stored`);
     }
 
     private async fail(error: unknown): Promise<void> {
