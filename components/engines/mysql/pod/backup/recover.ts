@@ -6,6 +6,7 @@ import type { Replay, BackupContext } from "../../../../pod/backup/database";
 import type { Opened } from "../../../../pod/backup/opened";
 import { FOLDERS } from "../../../../pod/backup/task";
 import { APPLIER } from "./migration/applier";
+import { lockOriginalLogins } from "./original-logins";
 import { replayed } from "./replay";
 import { LOCAL_ADMIN, type PrivateServer, startServer } from "./servers";
 import { clientOf, type ClientSql, optionFile, quoteName, quoteString } from "../sql";
@@ -92,6 +93,7 @@ export function opened(context: BackupContext, { sql, process }: PrivateServer):
         notes: () => notesOf(sql),
         query: async (text) => (await (await applicationAt(context, sql))(text))[0]?.[0] ?? "",
         renew: async (passwordOf) => {
+            await lockOriginalLogins(sql);
             const accounts = {
                 "root@localhost": "root",
                 "quorum@'%'": "admin",
