@@ -28,7 +28,8 @@ export class Leader {
     public async round(record: ClusterRecord, say: Log): Promise<void> {
         const failed = (error: unknown) => say(messageOf(error));
         await this.givePasswords(record).catch(failed);
-        await this.endForgottenPause().catch(failed);
+        // After a major upgrade, the pooler stays paused while a database takes no clients.
+        if (!record.upgrade?.isClosed) await this.endForgottenPause().catch(failed);
         await this.handOverIfFull(record).catch(failed);
         await this.dropLostSlots(record).catch(failed);
     }
