@@ -1,6 +1,6 @@
 // Restores of what has changed after the base backup: settings of the server, and accounts with the original's passwords.
+import { appendFileSync } from "node:fs";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import type { Engine } from "../../../components/engines/engine.js";
 import { mongodb } from "../../../components/engines/mongodb/mongodb.js";
 import { mysql } from "../../../components/engines/mysql/mysql.js";
 import { NOTES } from "../../../components/engines/mysql/pod/jobs/logins.js";
@@ -22,8 +22,7 @@ const NOTE = "Managed by Quorum: app=read password:original";
 const PASSWORD = "of-the-original";
 
 /** Takes a base backup, and restarts the member with other options. */
-async function changed(engine: Engine, options: readonly string[]): Promise<void> {
-    archived = await Archived.start(bench, store, engine);
+async function changed(options: readonly string[]): Promise<void> {
     await archived.takeBase();
     await archived.member.container.kill();
     archived.member = await Server.member(archived.cluster, ...options);
@@ -55,7 +54,10 @@ describe("PostgreSQL", () => {
         ...{ max_prepared_transactions: "120", max_locks_per_transaction: "2048" },
         ...{ track_commit_timestamp: "on", wal_level: "logical", wal_compression: "lz4" },
     });
-    beforeAll(() => changed(postgresql, RAISED));
+    beforeAll(async () => {
+        archived = await Archived.start(bench, store, postgresql);
+        await changed(RAISED);
+    });
     afterAll(() => archived.stop());
 
     test("keeps the times of commits, and opens without the passwords of managed users and Kine", async () => {
@@ -87,6 +89,13 @@ describe("PostgreSQL", () => {
         expect(await member.run("TABLE numbered", "app")).toBe("1");
         await member.remove();
     });
+
+    test("does without a library of its base backup that the image lacks", async () => {
+        const line = "shared_preload_libraries = 'gone,pg_stat_statements'\n";
+        appendFileSync(`${archived.cluster.disk}/pgdata/postgresql.conf`, line);
+        await archived.takeBase();
+        expect(succeeded(await archived.runOrigin())).toContain("the library gone is not loaded");
+    });
 });
 
 describe("MySQL", () => {
@@ -96,7 +105,10 @@ describe("MySQL", () => {
         ...optionsOf({ binlog_row_image: "MINIMAL", binlog_transaction_compression: "ON" }),
         ...optionsOf({ character_set_server: "latin1", log_bin_trust_function_creators: "ON" }),
     ];
-    beforeAll(() => changed(mysql, OPTIONS));
+    beforeAll(async () => {
+        archived = await Archived.start(bench, store, mysql);
+        await changed(OPTIONS);
+    });
     afterAll(() => archived.stop());
 
     test("replays a log of other settings, and opens without the passwords of managed users and Kine", async () => {
@@ -144,7 +156,10 @@ describe("MongoDB", () => {
         ...["--wiredTigerCollectionBlockCompressor=zstd", "--maxConns=500", "--noscripting"],
         ...["--setParameter=transactionLifetimeLimitSeconds=5", "--setParameter=maxBSONDepth=250"],
     ];
-    beforeAll(() => changed(mongodb, OPTIONS));
+    beforeAll(async () => {
+        archived = await Archived.start(bench, store, mongodb);
+        await changed(OPTIONS);
+    });
     afterAll(() => archived.stop());
 
     test("replays an oplog of other settings, and opens without the passwords of managed users", async () => {

@@ -121,15 +121,14 @@ export async function open(
     const stop =
         replay?.until === undefined ? undefined : stopFor(walOf(data, replay), replay.until);
     const target = replay?.until !== undefined && targetOf(replay.until, stop);
-    /** The WAL may have higher limits than the base backup. The control file has them when the server has failed for that reason. */
     const recover = async (more: Settings): Promise<Process> => {
         const started = await startServer(context, data, { ...needs, ...more }, programs);
-        if (!started.hasEnded() || !LACKS_ROOM.test(started.errors())) return started;
-        const higher = Object.entries(await limitsOf(runner, data, programs)).filter(
-            ([name, limit]) => limit > Number(needs[name] ?? 0),
-        );
-        if (higher.length === 0) return started;
-        needs = { ...needs, ...Object.fromEntries(higher) };
+        const failure = started.hasEnded() ? started.errors() : "";
+        const changes = LACKS_ROOM.test(failure)
+            ? await higherLimits(runner, data, programs, needs)
+            : withoutMissingLibrary(failure, needs);
+        if (Object.keys(changes).length === 0) return started;
+        needs = { ...needs, ...changes };
         return recover(more);
     };
     let server = await recover({ ...recovery, ...target });
@@ -305,16 +304,25 @@ const needsOf = (data: string): Settings => ({
 /** A server without readers needs none of the original's limits, except for prepared transactions and their locks. */
 const LACKS_ROOM = /maximum number of prepared transactions reached|out of shared memory/;
 
-/** The original's limits, as far as the WAL is replayed. Their product is the room for locks. */
-async function limitsOf(runner: Runner, data: string, programs: string) {
+/** The WAL may raise the limits of the base backup. The control file has them, as far as the WAL is replayed. */
+async function higherLimits(runner: Runner, data: string, programs: string, needs: Settings) {
     const control = await runner.run([`${programs}pg_controldata`, data]);
-    const limit = (name: string) =>
-        Number(new RegExp(`${name} setting: *(\\d+)`).exec(control)![1]);
-    return {
+    const limit = (name: string) => Number(new RegExp(`${name} setting: *(\\d+)`).exec(control)![1]);
+    const limits = Object.entries({
         max_connections: limit("max_connections"),
         max_prepared_transactions: limit("max_prepared_xacts"),
         max_locks_per_transaction: limit("max_locks_per_xact"),
-    };
+    });
+    return Object.fromEntries(limits.filter(([name, value]) => value > Number(needs[name] ?? 0)));
+}
+
+/** The original may have given a library up after the base backup, and the image may lack it since. */
+function withoutMissingLibrary(failure: string, needs: Settings): Settings {
+    const missing = /FATAL: {2}could not access file "(.*?)"/.exec(failure)?.[1] ?? "";
+    const libraries = `${needs["shared_preload_libraries"]!}`.split(",").filter(Boolean);
+    if (!libraries.includes(missing)) return {};
+    log(`the library ${missing} is not loaded: the image lacks it`);
+    return { shared_preload_libraries: libraries.filter((each) => each !== missing).join() };
 }
 
 /** The libraries of the image that a configuration preloads. A path could lead into the base backup. */
