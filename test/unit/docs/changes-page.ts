@@ -63,7 +63,7 @@ None of them deletes the data of a member that stays:
 | --- | --- |
 | \`pulumi up --target\` a member, or the membership job | the rules apply as in a whole update, once one update has completed |
 | \`pulumi up --target\` an object that the update deletes | no rule applies. The next whole update retires the members |
-| \`pulumi up --continue-on-error\` | **members that leave are deleted before their data was moved**, if the membership job fails. Never use it while members leave |
+| \`pulumi up --continue-on-error\` | deletes nothing after a refused change, or while the membership job has not retired the members that leave |
 | \`pulumi up --replace\` a claim | fails, and nothing is lost. With \`local\` disks the object is recreated, and the directory stays |
 | \`pulumi state delete\` | the next update says that the object exists; \`pulumi import\` takes it back |
 | \`pulumi refresh\` after deletions by hand | deleted objects are recreated. A new claim is empty, and its member copies the data. If all claims are gone, the update is refused |
