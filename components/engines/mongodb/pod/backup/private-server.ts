@@ -27,8 +27,8 @@ const optionsOf = ({ version, settings }: BackupContext["kind"]) => [
     "--setParameter=disableLogicalSessionCacheRefresh=true",
     // A secondary would wait 15 s for its clients before it stops.
     "--setParameter=shutdownTimeoutMillisForSignaledShutdown=0",
-    // A validator may have the default's 200 levels. The answers and commands that carry it have some more.
-    "--setParameter=maxBSONDepth=220",
+    // The most that the server accepts. A validator may have the members' limit, and the commands that carry it have some more levels.
+    "--setParameter=maxBSONDepth=250",
     // Otherwise each base backup would have 200 MB of empty journal files.
     "--wiredTigerEngineConfigString=log=(prealloc=false)",
 ];

@@ -307,7 +307,8 @@ const LACKS_ROOM = /maximum number of prepared transactions reached|out of share
 /** The WAL may raise the limits of the base backup. The control file has them, as far as the WAL is replayed. */
 async function higherLimits(runner: Runner, data: string, programs: string, needs: Settings) {
     const control = await runner.run([`${programs}pg_controldata`, data]);
-    const limit = (name: string) => Number(new RegExp(`${name} setting: *(\\d+)`).exec(control)![1]);
+    const limit = (name: string) =>
+        Number(new RegExp(`${name} setting: *(\\d+)`).exec(control)![1]);
     const limits = Object.entries({
         max_connections: limit("max_connections"),
         max_prepared_transactions: limit("max_prepared_xacts"),
