@@ -7,7 +7,7 @@ import { Move } from "./move.js";
 const bench = new Bench();
 afterAll(() => bench.close());
 
-test("it runs as the application's user, and a definer root in the new cluster refuses the cutover", async () => {
+test("it runs as the application's user, also if an administrator has made root its definer before the cutover", async () => {
     const view = "VIEW whose AS SELECT CURRENT_USER() AS who";
     const old = await Server.old(bench, "mysql");
     await old.run(
@@ -18,5 +18,6 @@ test("it runs as the application's user, and a definer root in the new cluster r
     await move.withLink((link) => link.follow());
     expect(await move.ask("new", "TABLE whose")).toEqual([["shop@%"]]);
     await move.ask("new", `ALTER SCHEMA READ ONLY = 0; ALTER DEFINER = root@localhost ${view}`);
-    expect(await move.refusal()).toMatch(/view whose .*differs|view whose is /);
+    expect(await move.refusal()).toBe("none");
+    expect(await move.ask("new", "TABLE whose")).toEqual([["shop@%"]]);
 });
