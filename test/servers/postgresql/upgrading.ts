@@ -84,10 +84,10 @@ export class Upgrading {
             },
             env: { QUORUM_RUN: pod.paths.run, QUORUM_PROGRAMS: programsOf(18) },
         });
-        let hasEnded = false;
+        const test = { hasEnded: false };
         process.seteuid!(DATABASE_USER_ID);
         onTestFinished(async () => {
-            hasEnded = true;
+            test.hasEnded = true;
             process.seteuid!(0);
             await container.kill();
         });
@@ -99,7 +99,8 @@ export class Upgrading {
             api.put("configmaps", `${pod.cluster.name}-${name}`, { metadata: {} });
         await cluster.initialise();
         void (async () => {
-            for (; !hasEnded; await sleep(0.3)) {
+            while (!test.hasEnded) {
+                await sleep(0.3);
                 await cluster.member.readRecord();
                 await cluster.upgrades
                     .round(cluster.leads ? cluster.term : undefined)
