@@ -7,12 +7,15 @@ const WAYS: Readonly<Record<(typeof OVERRIDES)[number], string>> = {
     backup: "an upgrade to this version or image without a base backup of the last day, or fewer days that can be restored",
     combination: "several risky changes in one update",
     diskLost: "these members leave their disks, and start on other nodes (driver `local`)",
+    downtime:
+        "a [cutover](migrate.md#the-comparison) may stop writes for these seconds, to compare tables again",
     failover: "these members are lost for good, with everything that only they had acknowledged",
     image: "another vendor's image, one that contradicts `version`, or one without these libraries",
     kubernetes:
         "the update uses another Kubernetes cluster, and looks for the database's objects there",
     majorityLeaves: "these members, half of all or more, leave at once",
     membersAway: "members are restarted although these are down",
+    owner: "code of these roles may run as the superuser: in a [major upgrade](upgrades.md#code-of-owners), or in the load of a YugabyteDB dump",
     passwords:
         "the Secret with the passwords is gone and no member is ready: it gets the passwords that Pulumi once generated",
     rehearsal:
@@ -61,7 +64,7 @@ None of them deletes the data of a member that stays:
 | --- | --- |
 | \`pulumi up --target\` a member, or the membership job | the rules apply as in a whole update, once one update has completed |
 | \`pulumi up --target\` an object that the update deletes | no rule applies. The next whole update retires the members |
-| \`pulumi up --continue-on-error\` | **members that leave are deleted before their data was moved**, if the membership job fails. Never use it while members leave |
+| \`pulumi up --continue-on-error\` | deletes nothing after a refused change, or while the membership job has not retired the members that leave |
 | \`pulumi up --replace\` a claim | fails, and nothing is lost. With \`local\` disks the object is recreated, and the directory stays |
 | \`pulumi state delete\` | the next update says that the object exists; \`pulumi import\` takes it back |
 | \`pulumi refresh\` after deletions by hand | deleted objects are recreated. A new claim is empty, and its member copies the data. If all claims are gone, the update is refused |
