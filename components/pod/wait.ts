@@ -2,14 +2,16 @@
 
 import { setTimeout } from "node:timers/promises";
 
-export const sleep = (seconds: number): Promise<void> => setTimeout(seconds * 1000);
+export const sleep: Clock["sleep"] = (seconds, options) =>
+    setTimeout(seconds * 1000, undefined, options);
 
 export interface Clock {
     /** The time in seconds since any moment. It is never set back. */
     readonly now: () => number;
     /** The machine's time in milliseconds since 1970, for times that are stored or shown. It may be wrong, and may be set back. */
     readonly date: () => number;
-    readonly sleep: (seconds: number) => Promise<void>;
+    /** With `ref: false` the wait does not keep the process alive. */
+    readonly sleep: (seconds: number, options?: { readonly ref: boolean }) => Promise<void>;
 }
 
 export const SYSTEM_CLOCK: Clock = {

@@ -1,6 +1,7 @@
 // The pod's local files, and the formats in which they go to the store: tar for a data directory, pieces.ts for the log.
 
 import { createReadStream, existsSync, mkdirSync, rmSync } from "node:fs";
+import { lstat, readdir } from "node:fs/promises";
 import { pipeline } from "node:stream/promises";
 import { createGunzip, createGzip } from "node:zlib";
 import { type Space, spaceOf } from "../agent/disk";
@@ -13,6 +14,8 @@ import type { Content } from "./store";
 
 export interface Files {
     readonly spaceOf: (folder: string) => Promise<Space>;
+    /** The bytes of a folder's files. A server may change them meanwhile. */
+    readonly sizeOf: (folder: string) => Promise<number>;
     readonly exists: (file: string) => boolean;
     readonly read: (file: string) => Content;
     /** Removes a folder, if it exists. */
@@ -25,6 +28,7 @@ export interface Files {
     readonly pack: (
         data: string,
         store: (packed: Content, size: number) => Promise<void>,
+        progress?: (bytes: number, size: number) => void,
     ) => Promise<number>;
     /** Unpacks into a new directory what `read` passes to its argument. Errors other than Damaged are a clause that says why. */
     readonly unpack: (
@@ -41,11 +45,22 @@ export function emptied(folder: string): string {
     return folder;
 }
 
-const pack: Files["pack"] = async (data, store) => {
+async function sizeOf(path: string): Promise<number> {
+    const found = await lstat(path).catch(() => undefined);
+    if (!found?.isDirectory()) return found?.size ?? 0;
+    let bytes = 0;
+    for (const name of await readdir(path).catch(() => []))
+        bytes += await sizeOf(`${path}/${name}`);
+    return bytes;
+}
+
+const pack: Files["pack"] = async (data, store, progress) => {
     const size = sizeOfPlainFolder(data);
     const tar = tarIn(data, "--create", "--hard-dereference", ".");
+    const packed = tar.stdout!.pipe(createGzip(FAST));
+    tar.stdout!.on("data", () => progress?.(packed.bytesWritten, size));
     try {
-        await Promise.all([succeeded(tar), store(tar.stdout!.pipe(createGzip(FAST)), size)]);
+        await Promise.all([succeeded(tar), store(packed, size)]);
     } finally {
         tar.kill();
     }
@@ -73,6 +88,6 @@ const unpack: Files["unpack"] = async (data, read) => {
 };
 
 export const LOCAL_FILES: Files = {
-    ...{ spaceOf, exists: existsSync, read: createReadStream, remove, emptied },
+    ...{ spaceOf, sizeOf, exists: existsSync, read: createReadStream, remove, emptied },
     ...{ writePiece, readPiece, pack, unpack },
 };

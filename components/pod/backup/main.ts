@@ -18,6 +18,7 @@ import { follow } from "./migration/follower";
 import { awaitFollower } from "./migration/update";
 import { fillDisk } from "./origin";
 import { baseRoles, beginWork, runRole, statusRoles } from "./program";
+import { withProgress } from "./progress";
 import { Receiver } from "./receiver";
 import { verify } from "./restore";
 import { alarmsOf, rowsOf } from "./status";
@@ -38,8 +39,9 @@ export function main(open: OpenDatabase): void {
             serveMetrics(context, alarmsOf);
             await new Receiver(await withDatabase(context)).run(isStopping);
         },
-        verify: async (context) => verify(await withDatabase(context)),
-        origin: async (context) => fillDisk(await withDatabase(context)),
+        verify: (context) => withProgress(context, async (own) => verify(await withDatabase(own))),
+        origin: (context) =>
+            withProgress(context, async (own) => fillDisk(await withDatabase(own))),
         follow: async (context) => follow(await withDatabase(context)),
         "await-follower": awaitFollower,
     });

@@ -7,8 +7,9 @@ import { commandIn, runProcess } from "../process";
 import { Runner } from "../runner";
 import { currentStatus, type TaskContext, type WorkContext } from "./context";
 import { emptied, LOCAL_FILES } from "./files";
+import { withBaseProgress } from "./progress";
 import { RcloneStore } from "./rclone";
-import type { Circumstances, Row, Status } from "./status";
+import { type Circumstances, progressOf, type Row, type Status } from "./status";
 import { FOLDERS, type Role, type Task } from "./task";
 import { MINUTE, type Time, timeOn } from "./time";
 import { waitFor } from "../wait";
@@ -59,8 +60,9 @@ export function runRole(roles: Roles): void {
 const NOTICED_SECONDS = 600;
 
 export const baseRoles = (take: (context: TaskContext) => Promise<void>): Roles => ({
-    base: take,
-    "extra-base": (context) => take(context).then(() => context.pod.clock.sleep(NOTICED_SECONDS)),
+    base: (context) => withBaseProgress(context, take),
+    "extra-base": (context) =>
+        withBaseProgress(context, take).then(() => context.pod.clock.sleep(NOTICED_SECONDS)),
 });
 
 interface StatusTexts {
@@ -94,8 +96,15 @@ async function awaitArchive(context: TaskContext, texts: StatusTexts): Promise<v
     const [{ clock, log }, { now }] = [context.pod, context];
     const start = now();
     log("wait until the archive can be restored");
+    let toldAt = start;
     await waitFor({ seconds: Infinity, clock }, async () => {
-        const { receiver, base } = await currentStatus(context).catch((): Status => ({}));
+        const status = await currentStatus(context).catch((): Status => ({}));
+        const { receiver, base, taking } = status;
+        const progress = progressOf(status, now());
+        if (progress !== undefined && taking!.at > toldAt) {
+            log(progress);
+            toldAt = taking!.at;
+        }
         const isNews = receiver !== undefined && receiver.at > start;
         if (isNews && receiver.isAnchored && !receiver.failure) return true;
         const failure = receiver?.failure ?? base?.failure;

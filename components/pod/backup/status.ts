@@ -54,6 +54,17 @@ export interface Status {
         /** Why expired objects could not be deleted. */
         readonly undeleted?: string | undefined;
     };
+    /** The newest attempt to take a base, while it runs and after its end (progress.ts). */
+    readonly taking?: {
+        readonly archive: string;
+        readonly since: Time;
+        /** When it has last advanced, or ended. */
+        readonly at: Time;
+        /** What it does. Left out after its end. */
+        readonly step?: string | undefined;
+        /** How many attempts before it have died without an end. */
+        readonly killed: number;
+    };
     /** The last verification. */
     readonly verification?: Verification;
 }
@@ -91,7 +102,7 @@ export const damageIn = ({ objects, count }: DamageReport): string =>
 
 /** Reads the ConfigMap's data. With `archive`, parts about another archive are left out. */
 export function readStatus(data: Readonly<Record<string, string>>, archive?: string): Status {
-    const parts = (["receiver", "base", "verification"] as const)
+    const parts = (["receiver", "base", "taking", "verification"] as const)
         .filter((key) => key in data)
         .map((key) => [key, JSON.parse(data[key]!) as { archive: string }] as const);
     return Object.fromEntries(
@@ -134,6 +145,26 @@ export function lastFailure({ base, receiver }: Status): string {
     return isNews ? ` (the last one failed: ${failure.reason})` : "";
 }
 
+/** The longest time in which a base may write nothing. A server's checkpoint can take five minutes. */
+const STALL = 10 * MINUTE;
+
+/** What a base backup or a dump is doing, as a clause. `undefined` if none advances, or if one attempt after the other dies. */
+export function progressOf({ taking }: Status, now: Time): string | undefined {
+    if (taking?.step === undefined || taking.killed > 1 || now - taking.at > STALL)
+        return undefined;
+    return `a backup has run for ${formatDuration(now - taking.since)}: ${taking.step}`;
+}
+
+/** Whether a new archive waits for its first base, and nothing has gone wrong. The pod needs time to start, and the receiver to notice its end. */
+export function awaitsFirstBase(status: Status, now: Time): boolean {
+    const { receiver, taking } = status;
+    if (!receiver || receiver.isAnchored || receiver.lastGap || receiver.damage) return false;
+    if (lastFailure(status) !== "") return false;
+    const hasEnded = taking !== undefined && taking.step === undefined;
+    const isRecent = now - (hasEnded ? taking.at : receiver.began) < PATIENCE;
+    return isRecent || progressOf(status, now) !== undefined;
+}
+
 /** From when a scheduled job is overdue: one run may fail. `period` is in seconds. */
 export const overdueFrom = (last: Time, period: number): Time =>
     last + 2 * period * SECOND + PATIENCE;
@@ -160,7 +191,9 @@ export function scheduleAlarms(
             `The objects in the store have not been checked for ${ago(checked?.at ?? began)}: ` +
                 `${auditFailure ?? "the check is still reading them"}. The keys of the store must allow listing and reading.`,
         isAnchored &&
-            (cause !== "" || isOverdue(lastBase!.time, periods.base)) &&
+            (cause !== "" ||
+                (isOverdue(lastBase!.time, periods.base) &&
+                    progressOf(status, now) === undefined)) &&
             `The newest ${copy} is ${ago(lastBase!.time)} old${cause}: take one with ${quorumCommand("backup", cluster)}`,
         base?.undeleted !== undefined &&
             `Expired objects stay in the store: ${base.undeleted}. Allow the deletion, or raise quorum:backup.keepDays above the lock.`,
@@ -186,8 +219,9 @@ export function alarmsOf(status: Status, circumstances: Circumstances): string[]
         !failure &&
             isAnchored &&
             now - newest! > PATIENCE &&
-            `The archive is ${ago(newest!)} behind the database: give the receiver a faster way to the store, or more CPU.`,
+            `The archive is ${ago(newest!)} behind the database. The receiver's log says what it does: ${quorumCommand("logs", cluster)}`,
         !isAnchored &&
+            !awaitsFirstBase(status, now) &&
             `${lastGap ? `The log has a gap, because ${lastGap.reason}` : "No base backup leads to the end of the log"}. New writes are safe after the ` +
                 `next base backup, which is taken by itself${lastFailure(status)}: if it does not come, look at it with ${lookAt(cluster, "extra-base")}`,
         ...scheduleAlarms(status, circumstances, "base backup"),

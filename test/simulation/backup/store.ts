@@ -46,6 +46,8 @@ export class Disk implements Files {
     public readonly readPiece: Files["readPiece"] = async (content) =>
         JSON.parse((await bytesOf(content)).toString()) as Header;
 
+    public readonly sizeOf: Files["sizeOf"] = () => Promise.resolve(0);
+
     public readonly pack: Files["pack"] = async (data, store) => {
         const { length } = this.files.get(data)!;
         await store(this.read(data), length);

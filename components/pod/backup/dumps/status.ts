@@ -3,6 +3,7 @@
 import { formatBytes } from "../catalogue";
 import {
     archiveRows,
+    awaitsFirstBase,
     type Circumstances,
     damageIn,
     lastFailure,
@@ -27,6 +28,7 @@ export function alarmsOf(status: Status, circumstances: Circumstances): string[]
             now - failure.since > MINUTE / 2 &&
             `The archive has not been read for ${formatDuration(now - failure.since)}: ${failure.reason}. Correct that before the next dump.`,
         !isAnchored &&
+            !awaitsFirstBase(status, now) &&
             `The archive has no usable dump. One is taken by itself${lastFailure(status)}: if it does not come, look at it with ` +
                 lookAt(cluster, "extra-base"),
         ...scheduleAlarms(status, circumstances, "dump"),
