@@ -3,6 +3,7 @@
 import * as pulumi from "@pulumi/pulumi";
 import { setTimeout } from "timers/promises";
 
+import { at, storedText } from "../specification/input";
 import { asKnown } from "../specification/late";
 import { Refusal } from "../specification/refusal";
 import { inConfiguration } from "../specification/wording";
@@ -154,9 +155,18 @@ export class Guard {
         const accepted = await locate(this.judged === undefined && running !== undefined);
         if (this.judged || !running) return;
         const { reached } = running;
+        // An unchanged retry has the entries of `allowChanges` on purpose, also if the last completed update had the same.
+        const isRetry = Object.entries(wanted).every(
+            ([key, value]) => storedText(asKnown(at(accepted, [key]), value)) === storedText(value),
+        );
+        const entries = isRetry && { allowChanges: [] };
         const old = reached
             ? {
-                  oldInputs: { ...(reached.specification as object), pods: wanted.pods },
+                  oldInputs: {
+                      ...(reached.specification as object),
+                      pods: wanted.pods,
+                      ...entries,
+                  },
                   oldOutputs: { endpoints: {} },
               }
             : { oldInputs: asKnown(accepted, wanted) };

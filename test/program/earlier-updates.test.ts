@@ -8,12 +8,17 @@ import type { RunResult } from "../../sandbox/pulumi-engine/registration.js";
 import { see } from "./seeing.js";
 
 /** Rejects if the update must not go on to its deletions. */
-async function up(running: Running | undefined, previous?: RunResult): Promise<RunResult> {
+async function up(
+    running: Running | undefined,
+    previous?: RunResult,
+    more = {},
+): Promise<RunResult> {
     let database!: DatabaseCluster;
     const result = await registerHere(() => {
         see(running);
         database = new DatabaseCluster("database", {
             ...{ name: "orders", namespace: "shop", engine: "cockroachdb", zones: ["a", "b", "c"] },
+            ...more,
             kubernetes: existingPlatform("kubernetes"),
         });
     }, previous);
@@ -46,6 +51,19 @@ test("an update deletes no files while a member has a pod that the state does no
     await expect(up(running, first)).rejects.toThrow(
         /orders-a-0 has another pod than Pulumi's state says.*Run pulumi up --refresh/,
     );
+});
+
+test("an entry of the last completed update is refused, except in the unchanged retry of a later one", async () => {
+    const allowChanges = ["membersAway:orders-a-0"];
+    const running = {
+        ...RUNNING,
+        reached: { ...reached, specification: { ...specification, allowChanges } },
+    };
+    const next = { allowChanges, membershipTimeout: 900 };
+    const completed = await up(undefined, undefined, { allowChanges });
+    await expect(up(running, completed, next)).rejects.toThrow("was for the last update");
+    const failed = await up(undefined, undefined, next);
+    await expect(up(running, failed, next)).resolves.toMatchObject({ exitCode: 0 });
 });
 
 const withScripts = { ...specification, agentImage: undefined };
