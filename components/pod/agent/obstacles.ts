@@ -112,17 +112,15 @@ export const changedPassword = ({ pod }: Member, account: string, key: string): 
     forbidsRestart: true,
 });
 
-/** A server has no free connection. `ending` is the command that ends idle sessions; without it, only a restart helps at once. */
+/** A server has no free connection. `ending` is the command that ends idle sessions. A restart is no remedy: the clients connect again. */
 export function noConnections(
     member: Member,
     { ending, hasPooler }: { ending?: string | undefined; hasPooler?: true } = {},
 ): Obstacle {
-    const atOnce = ending
-        ? `This ends idle sessions: ${ending}`
-        : `If no client can be stopped: ${memberCommand(member, "restart")}`;
+    const atOnce = ending ? `. This ends idle sessions: ${ending}` : "";
     return {
         key: "connections",
         what: `${member.name} refuses new clients, because all of max_connections are in use`,
-        remedy: `Make the clients' pools smaller, ${hasPooler ? "use the add-on pooler, " : ""}or raise quorum:settings.max_connections. ${atOnce}`,
+        remedy: `Make the clients' pools smaller, ${hasPooler ? "use the add-on pooler, " : ""}or raise quorum:settings.max_connections${atOnce}`,
     };
 }

@@ -43,8 +43,8 @@ test("the remedy for used-up connections names the pooler only where there is on
     expect(noConnections(newMember(), { ending: "kill" }).remedy).toBe(
         "Make the clients' pools smaller, or raise quorum:settings.max_connections. This ends idle sessions: kill",
     );
-    expect(noConnections(newMember(), { hasPooler: true }).remedy).toMatch(
-        /use the add-on pooler, or raise .* If no client can be stopped: quorum restart /,
+    expect(noConnections(newMember(), { hasPooler: true }).remedy).toBe(
+        "Make the clients' pools smaller, use the add-on pooler, or raise quorum:settings.max_connections",
     );
 });
 
@@ -105,7 +105,7 @@ describe("MySQL", () => {
             .set(A, { failure: serverError(1040, "Too many connections") });
         expect(effectsOf(await mysql.obstacles(own, PRIMARY))).toEqual([
             ...one("KILL 5", "acceptsWrites"),
-            ...one("quorum restart"),
+            ...one("max_connections"),
         ]);
     });
 });

@@ -248,6 +248,20 @@ describe("the report of a member", () => {
         });
     });
 
+    test.each([
+        [1062, "copy the member again"],
+        [
+            1040,
+            "Its agent tries again: kubectl --namespace shop logs orders-a-0-0 --container agent$",
+        ],
+    ])("advises a new copy only for data that differs: error %d", async (number, remedy) => {
+        const scene = sceneWith();
+        scene.imitation
+            .set(A, STARTED)
+            .on(A, /last_error_message/, [{ number, text: "It failed" }]);
+        expect((await observed(scene)).problems![0]!.remedy).toMatch(new RegExp(remedy));
+    });
+
     test("has what its agent leaves to a person", async () => {
         const scene = sceneWith("async");
         scene.imitation.set(A, STARTED, WITHOUT_DATA);
@@ -275,9 +289,9 @@ describe("the report of a member", () => {
             [`the channel old from shop.example is OFF on ${A}`],
         ],
         [
-            "that it does not answer the question for its settings",
+            "nothing for a query without an answer, whose cause is unknown",
             (servers) => servers.on(A, /persisted_variables/, AWAY.failure),
-            [`${A} does not say which settings it has: connect ECONNREFUSED`],
+            [],
         ],
         [
             "the tables that only the primary has",

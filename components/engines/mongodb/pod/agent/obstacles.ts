@@ -92,7 +92,7 @@ async function blocks(server: Server, seen: Observation): Promise<Obstacle[]> {
         const what = `writes hang on ${name}, because no majority confirms them`;
         return [{ key, what, remedy: "Put right the members that confirm no writes", denies }];
     }
-    const remedy = `Its log says why: ${memberCommand(member, "logs")}. If it hangs: ${memberCommand(member, "restart")}`;
+    const remedy = `Its log says why: ${memberCommand(member, "logs")}`;
     return [
         {
             key,

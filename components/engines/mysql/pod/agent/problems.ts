@@ -6,9 +6,9 @@ import {
     adminCommand,
     changedPassword,
     LOGINS,
+    memberCommand,
     type Obstacle,
 } from "../../../../pod/agent/obstacles";
-import { messageOf } from "../../../../pod/log";
 import type { ClusterRecord } from "../../../../pod/record";
 import type { Problem } from "../../../../pod/report";
 import { quoteString, type Sql } from "../sql";
@@ -38,16 +38,21 @@ const logOf = ({ member }: OwnServer): string =>
 const ERRORS = ["applier_status_by_coordinator", "applier_status_by_worker", "connection_status"]
     .map(
         (table) =>
-            `SELECT last_error_message AS text FROM performance_schema.replication_${table} WHERE last_error_number <> 0`,
+            `SELECT last_error_number AS number, last_error_message AS text FROM performance_schema.replication_${table} WHERE last_error_number <> 0`,
     )
     .join(" UNION ");
 
+/** The errors of a transaction that creates a database, a table, a column, an index or a row that the member has already. */
+const EXISTS_ALREADY = [1007, 1050, 1060, 1061, 1062];
+
 /** Why a member does not apply transactions, or cannot join. */
 export const replicationErrors = async (sql: Sql, own: OwnServer): Promise<Problem[]> =>
-    (await textsOf(sql, ERRORS)).map((error) =>
+    (await sql<{ number: number; text: string }>(ERRORS)).map(({ number, text }) =>
         problem(
-            `replication has an error on ${own.member.name}: ${error.replace(/[.\s]+$/, "")}`,
-            `Its agent tries again: ${logOf(own)}. If its data differs from the primary's, ${COPY_AGAIN}`,
+            `replication has an error on ${own.member.name}: ${text.replace(/[.\s]+$/, "")}`,
+            EXISTS_ALREADY.includes(number)
+                ? `It has data that was written only there. Save what you need of it. Then ${COPY_AGAIN}`
+                : `Its agent tries again: ${logOf(own)}`,
         ),
     );
 
@@ -88,22 +93,18 @@ const otherSettings: Check = async (sql, own) => {
                       remedy,
                   ),
               ];
-    try {
-        const persisted = await persistedOf(sql, plan.own.settings);
-        const differences = await differencesOf(sql, plan.own.settings);
-        return [
-            ...differs(
-                persisted,
-                ", ",
-                ", by SET PERSIST",
-                "Run RESET PERSIST there, and delete its pod",
-            ),
-            ...differs(differences, "; ", "", "Correct quorum:settings, or undo a SET GLOBAL"),
-        ];
-    } catch (error) {
-        const what = `${name} does not say which settings it has: ${messageOf(error)}`;
-        return [problem(what, "If that stays so, delete its pod")];
-    }
+    const persisted = await persistedOf(sql, plan.own.settings);
+    const differences = await differencesOf(sql, plan.own.settings);
+    const restart = memberCommand(own.member, "restart");
+    return [
+        ...differs(
+            persisted,
+            ", ",
+            ", by SET PERSIST",
+            `Run RESET PERSIST there. Then: ${restart}`,
+        ),
+        ...differs(differences, "; ", "", "Correct quorum:settings, or undo a SET GLOBAL"),
+    ];
 };
 
 const CERTIFICATE_END = `SELECT value AS text FROM performance_schema.tls_channel_status
