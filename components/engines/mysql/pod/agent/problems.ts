@@ -65,7 +65,7 @@ export async function blockedApplier(sql: Sql, { member }: OwnServer): Promise<O
             key: `lock ${blocker.id}`,
             ...problem(
                 `replication on ${member.name} waits for a lock of ${describeBlocker(blocker)}`,
-                `Wait for that session, or end it: ${adminCommand(member, "mysql", "--execute", `KILL ${blocker.id}`)}`,
+                `Wait for that session, or end it: ${adminCommand(member, "mysql", "--root", "--execute", `KILL ${blocker.id}`)}`,
             ),
         }));
 }
@@ -77,7 +77,7 @@ const stoppedImports: Check = async (sql, { member }) => {
     return stopped.map(({ name, host }) =>
         problem(
             `the channel ${name} from ${host} is OFF on ${member.name}`,
-            "Set its filter again, and then start it on the primary (docs/import.md). If the import is over: RESET REPLICA ALL FOR CHANNEL",
+            "Set its filter again, and then start it on the primary (docs/import.md). If the import is over, run RESET REPLICA ALL FOR CHANNEL in quorum sql --admin -- --root",
         ),
     );
 };
@@ -95,14 +95,11 @@ const otherSettings: Check = async (sql, own) => {
               ];
     const persisted = await persistedOf(sql, plan.own.settings);
     const differences = await differencesOf(sql, plan.own.settings);
+    const statements = persisted.map((variable) => `RESET PERSIST ${variable}`).join(";");
+    const reset = adminCommand(own.member, "mysql", "--root", "--execute", statements);
     const restart = memberCommand(own.member, "restart");
     return [
-        ...differs(
-            persisted,
-            ", ",
-            ", by SET PERSIST",
-            `Run RESET PERSIST there. Then: ${restart}`,
-        ),
+        ...differs(persisted, ", ", ", by SET PERSIST", `Remove them: ${reset}; ${restart}`),
         ...differs(differences, "; ", "", "Correct quorum:settings, or undo a SET GLOBAL"),
     ];
 };
