@@ -83,9 +83,16 @@ export class Location extends pulumi.ComponentResource {
         const differs = ([key, value]: [string, unknown]) =>
             stored[key] !== undefined &&
             !isDeepStrictEqual(stored[key], asKnown(value, stored[key]));
-        if (Object.entries(place).some(differs)) {
+        const changed = Object.entries(place)
+            .filter(differs)
+            .map(([key, value]) =>
+                key === "kubernetes"
+                    ? "the Kubernetes cluster is another one"
+                    : `the ${key} was ${JSON.stringify(stored[key])}, and is ${JSON.stringify(value)}`,
+            );
+        if (changed.length > 0) {
             throw new Refusal(
-                `${name}: the name, the namespace and the Kubernetes cluster of a database cannot change. Set them back.`,
+                `${name}: ${changed.join("; ")}. The name, the namespace and the Kubernetes cluster of a database cannot change. Set them back.`,
             );
         }
         const { clusters, options } = platform;

@@ -537,9 +537,13 @@ const settingsRule: Rule = (old, wanted, circumstances) => {
     const refused = permanentSettings(old, wanted);
     if (refused.length > 0) return refused;
     const restarts = wanted.definition.choices.settings?.taken === "by a restart";
+    const names = Object.keys({ ...old.settings, ...wanted.settings }).filter(
+        (name) => old.settings?.[name] !== wanted.settings?.[name],
+    );
+    if (names.length === 0 && !restarts) return [];
     const reason = restarts
         ? `${restartText(wanted, circumstances)}.`
-        : "the members take them at once. If a setting needs a restart, the server is restarted in its pod, one member after the " +
+        : `the members take the change of ${names.join(", ")} at once. If a setting needs a restart, the server is restarted in its pod, one member after the ` +
           "other, the primary last.";
     return found(changeOf("settings", [old, wanted], { severity: "announced", reason, restarts }));
 };
@@ -693,9 +697,9 @@ export const RULES: RulesOf<Key> = {
     ...USERS_RULES,
     timeSeriesDatabase: [
         "runs the membership job again; the previous database stays",
-        announced("timeSeriesDatabase", ({ timeSeriesDatabase: before }) =>
+        announced("timeSeriesDatabase", ({ timeSeriesDatabase: before }, wanted) =>
             before === undefined
-                ? "the job makes it."
+                ? `the job creates the database ${wanted.timeSeriesDatabase!}.`
                 : `${before} stays with all that is in it: drop it yourself when it is no longer needed.`,
         ),
     ],

@@ -44,6 +44,18 @@ test("one member can grow into three zones, and fewer zones are announced as a r
     );
 });
 
+test("a change of PostgreSQL's settings is announced with their names", () => {
+    const having = (settings: Record<string, string>) =>
+        ({ engine: "postgresql", version: "18", replication: undefined, settings }) as const;
+    const [old, wanted] = [
+        having({ jit: "off", timezone: "UTC" }),
+        having({ jit: "off", work_mem: "16MB" }),
+    ];
+    expect(announced(old, wanted)).toEqual([
+        expect.stringContaining("the members take the change of timezone, work_mem at once"),
+    ]);
+});
+
 test("the order of the keys in a map is no change", () => {
     const withKeys = (...keys: string[]) => {
         const map = Object.fromEntries(keys.map((key) => [key, "200"]));

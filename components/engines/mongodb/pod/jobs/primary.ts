@@ -82,7 +82,7 @@ export class Primary {
         if (!areRemoved || age < this.removedSince! + 2 * REMOVED_SECONDS) return;
         throw new Refused(
             "no member finds its own host name in the replica set on its disk. With quorum:adopt, the database cluster must have " +
-                "the same name, namespace, cluster domain and member names as the earlier one. Nothing was removed.",
+                `the same name, namespace, cluster domain and member names as the earlier one. It has ${[...answers.keys()].map((member) => this.job.pod.hostOf(member)).join(", ")}. Nothing was removed.`,
         );
     }
 }

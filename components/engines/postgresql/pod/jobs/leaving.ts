@@ -27,7 +27,7 @@ export const leavingVerbs = (cluster: Cluster): LeavingVerbs => ({
     moveAway: async (leaving) => {
         // Commits would wait for replicas that are far behind.
         await cluster.job.await(
-            "a majority of the members that stay has not caught up with the primary",
+            `a majority of ${cluster.job.plan.members.join(", ")} has not caught up with the primary`,
             () => cluster.isMajorityUpToDate(),
         );
         await cluster.job.changeRecord({ draining: leaving });
