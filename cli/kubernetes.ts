@@ -116,6 +116,8 @@ interface Request {
     readonly method?: "POST" | "PATCH" | "DELETE";
     readonly body?: object;
     readonly accept?: string;
+    /** Ends the request early. */
+    readonly signal?: AbortSignal;
 }
 
 /** The time limit of an answer, in seconds. */
@@ -216,7 +218,8 @@ export class Kubernetes {
             .catch(this.noAnswer);
     }
 
-    private async send(path: string, { method, body, accept = "application/json, */*" }: Request) {
+    private async send(path: string, request: Request) {
+        const { method, body, accept = "application/json, */*", signal } = request;
         const login = await this.logIn();
         const url = this.server.replace(/\/$/, "") + path;
         const content = body ? JSON.stringify(body) : "";
@@ -233,6 +236,7 @@ export class Kubernetes {
             ...login,
             method,
             headers,
+            signal,
         });
         const giveUp = () => sent.destroy(new Error(`no answer within ${ANSWER_SECONDS} s`));
         const timer = setTimeout(giveUp, ANSWER_SECONDS * 1000);

@@ -4,6 +4,7 @@
 
 import { ANY_ZONE, LEAST_REDUNDANT, MAIN_ROLE } from "../../components/plan/topology";
 import { isFormed } from "../../components/pod/record";
+import { failedLogins } from "./logins";
 import { type Member, type Situation, stateText } from "./members";
 import type { Answer, Status } from "./status";
 
@@ -63,6 +64,20 @@ export function isBehindService(situation: Situation, member: Member): boolean {
 }
 
 export function acceptsWrites(situation: Situation): Answer {
+    const answer = byMembers(situation);
+    const failed = failedLogins(situation).find(
+        ({ service, cause }) => service === situation.name && cause === "network",
+    );
+    return answer.answer === "yes" && failed
+        ? no(`no connection through Service ${failed.service} succeeds`)
+        : answer;
+}
+
+/** Whether a member behind the Service for writes accepts them. */
+export const servesWrites = (situation: Situation): boolean =>
+    byMembers(situation).answer === "yes";
+
+function byMembers(situation: Situation): Answer {
     const { name, record, reached, services, members } = situation;
     if (record?.closing) return no("the database is closed for its removal");
     if (record && !reached && !isFormed(record)) return no("the cluster is not formed yet");

@@ -1,13 +1,15 @@
 // The status of a cluster, as a pure function of what was read.
 
 import { MAIN_ROLE } from "../../components/plan/topology";
+import { describeWork } from "../../components/pod/stops";
 import { allPrintable } from "../untrusted";
 import { acceptsWrites, survivesLoss } from "./answers";
-import { type Member, situationOf } from "./members";
-import { problemsOf } from "./problems";
+import { isUpdating, type Member, situationOf } from "./members";
+import { loginProblems, problemsOf } from "./problems";
 import { backupOf, certificatesOf, migrationOf } from "./sections";
 import type { Snapshot } from "./snapshot";
 import type { MemberStatus, Status, Verdict } from "./status";
+import { runningJobs } from "./updates";
 
 export function judge(snapshot: Snapshot): Status {
     const situation = situationOf(snapshot);
@@ -23,6 +25,17 @@ export function judge(snapshot: Snapshot): Status {
             ...[backup, migration, certificates].flatMap(({ problems }) => problems),
         ],
     };
+    // A job may shut clients out for a while, as in a major upgrade.
+    const meanwhile = isUpdating(situation) ? loginProblems(situation) : [];
+    const isPending = backup.isPending === true || meanwhile.length > 0;
+    const inProgress = [
+        ...situation.members.flatMap(({ name, report }) =>
+            (report?.standing?.work ?? []).map((work) => `${name} ${describeWork(work)}`),
+        ),
+        ...runningJobs(situation),
+        ...meanwhile.map(({ what }) => what),
+        ...(backup.work === undefined ? [] : [backup.work]),
+    ];
     const label = snapshot.configMaps[0]?.labels?.["app.kubernetes.io/name"];
     return allPrintable({
         name: snapshot.name,
@@ -30,8 +43,9 @@ export function judge(snapshot: Snapshot): Status {
         engine: situation.description?.title ?? label ?? "",
         stack: snapshot.reached?.data?.["stack"],
         at: new Date(snapshot.now).toISOString(),
-        verdict: verdictOf(answers, situation.members),
+        verdict: verdictOf(answers, situation.members, isPending),
         ...answers,
+        inProgress,
         members: situation.members
             .map(rowOf)
             .sort((one, other) => one.name.localeCompare(other.name)),
@@ -48,12 +62,13 @@ function verdictOf(
         problems,
     }: Pick<Status, "acceptsWrites" | "survivesLoss" | "problems">,
     members: readonly Member[],
+    isPending: boolean,
 ): Verdict {
     if (acceptsWrites.answer === "no") return "critical";
     if (acceptsWrites.answer === "unknown") return "unknown";
     const isAsPlanned = survivesLoss.answer === "yes" || survivesLoss.isByDesign;
     const areReady = members.every(({ isPlanned, state }) => !isPlanned || state === "ready");
-    return isAsPlanned && areReady && problems.length === 0 ? "healthy" : "warning";
+    return isAsPlanned && areReady && !isPending && problems.length === 0 ? "healthy" : "warning";
 }
 
 function rowOf({ name, zone, role, pod, report, state, reason, isPlanned }: Member): MemberStatus {

@@ -4,9 +4,9 @@ import type { DescribedMember, Description } from "../../components/plan/descrip
 import { podOf } from "../../components/plan/names";
 import { type ClusterRecord, recordOf } from "../../components/pod/record";
 import { type Report, STALE_SECONDS } from "../../components/pod/report";
-import type { Resource } from "../kubernetes";
+import type { Metadata, Resource } from "../kubernetes";
 import { descriptionOf, reportOf } from "./reports";
-import { componentOf, conditionOf, secondsSince, type Snapshot } from "./snapshot";
+import { conditionOf, isOfUpdate, secondsSince, type Snapshot } from "./snapshot";
 import type { MemberState } from "./status";
 
 type Pod = Resource<"pods">;
@@ -16,6 +16,7 @@ export type ContainerStatus = NonNullable<NonNullable<Pod["status"]>["containerS
 export interface Situation extends Omit<Snapshot, "record"> {
     readonly description: Description | undefined;
     readonly record: ClusterRecord | undefined;
+    readonly recordMetadata: Metadata | undefined;
     readonly members: readonly Member[];
 }
 
@@ -55,7 +56,7 @@ export function situationOf(snapshot: Snapshot): Situation {
         ...others.map((each) => memberOf(snapshot, each, description === undefined)),
     ];
     const record = snapshot.record && recordOf(snapshot.record);
-    return { ...snapshot, description, record, members };
+    return { ...snapshot, description, record, recordMetadata: snapshot.record?.metadata, members };
 }
 
 function memberOf(snapshot: Snapshot, described: DescribedMember, isPlanned: boolean): Member {
@@ -149,6 +150,11 @@ function stateByPod(snapshot: Snapshot, member: Objects, isNodeLost: boolean): S
 export const stateText = ({ name, state }: Member): string =>
     state === "unknown" ? `${name} does not report` : `${name} is ${state}`;
 
-/** Whether a job of `pulumi up` runs. */
-export const isUpdating = ({ jobs }: Situation): boolean =>
-    jobs.some((job) => job.status?.active && !["backup", "client"].includes(componentOf(job)));
+/** The jobs of `pulumi up` that run. */
+export const jobsOfUpdate = ({ jobs }: Situation): Snapshot["jobs"] =>
+    jobs.filter((job) => job.status?.active && isOfUpdate(job));
+
+export const isUpdating = (situation: Situation): boolean => jobsOfUpdate(situation).length > 0;
+
+/** Whether the member's server does long work, such as a copy or a schema change. That explains why it is not ready. */
+export const isWorking = ({ report }: Member): boolean => Boolean(report?.standing?.work.length);

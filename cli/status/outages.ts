@@ -20,6 +20,8 @@ const PATIENCE = {
 };
 /** How long the end of a container is news, in seconds. Kubernetes waits at most five minutes before a restart. */
 const REMEMBERED = { crash: 360, outOfMemory: 3600 };
+/** What makes restarts a crash loop; times in seconds. After a run of ten minutes the kubelet, too, forgets earlier crashes. */
+const LOOP = { restarts: 3, longestRun: 600, margin: 15 };
 
 type Diagnosis = (situation: Situation, member: Member) => Problem | undefined;
 
@@ -110,12 +112,13 @@ const unscheduled: Diagnosis = (situation, { name, pod }) => {
             /PersistentVolumeClaim/,
             `Give its claim a volume. This says why it has none: ${kubectl(situation, `describe pvc ${name}`)}`,
         ],
+        [/affinity/, "Add a node to its zone, or bring back the node that has its disk"],
     ] as const;
     return {
         what: `No node takes ${name}: ${reason}`,
         remedy:
             remedies.find(([pattern]) => pattern.test(reason))?.[1] ??
-            "Add a node to its zone, or bring back the node that has its disk",
+            `Kubernetes says more: ${kubectl(situation, `describe pod ${podOf(name)}`)}`,
     };
 };
 
@@ -129,6 +132,8 @@ const containers: Diagnosis = (situation, member) => {
 interface End {
     readonly secondsAgo: number;
     readonly exitCode: number;
+    /** How long the container had run. */
+    readonly ranSeconds: number;
     /** Whether the container was killed at its memory limit, and that is still news. */
     readonly ranOutOfMemory: boolean;
 }
@@ -144,8 +149,21 @@ export function lastEndOf(
     return {
         secondsAgo,
         exitCode: end.exitCode,
+        ranSeconds: Math.max(0, secondsSince(situation, end.startedAt) - secondsAgo),
         ranOutOfMemory: end.reason === "OOMKilled" && secondsAgo < REMEMBERED.outOfMemory,
     };
+}
+
+/** The number of restarts says nothing about their times. So the last run must have been short, and the present one must not have outlived it. */
+function keepsCrashing(
+    situation: Situation,
+    { ready, restartCount, state }: ContainerStatus,
+    { secondsAgo, ranSeconds }: End,
+): boolean {
+    const isLoop = restartCount >= LOOP.restarts && ranSeconds < LOOP.longestRun;
+    const hasOutlived =
+        secondsSince(situation, state?.running?.startedAt) > ranSeconds + LOOP.margin;
+    return !ready && isLoop && !hasOutlived && secondsAgo < REMEMBERED.crash;
 }
 
 function containerProblem(
@@ -153,7 +171,7 @@ function containerProblem(
     { name, container: server }: Member,
     container: ContainerStatus,
 ): Problem | undefined {
-    const { state, image, ready, restartCount } = container;
+    const { state, image, restartCount } = container;
     const { reason = "", message } = state?.waiting ?? {};
     const isServer = container === server;
     const subject = `The ${isServer ? "server" : "agent"} of ${name}`;
@@ -172,10 +190,10 @@ function containerProblem(
                 : `That is a defect of Quorum. Please report it with the file from: ${quorum(situation, "report")}`,
         };
     }
-    if (!ready && restartCount >= 2 && end && end.secondsAgo < REMEMBERED.crash) {
+    if (end && keepsCrashing(situation, container, end)) {
         return {
             what: `${subject} keeps crashing: ${restartCount} restarts, the last one after exit code ${end.exitCode}`,
-            remedy: `Correct what its log names: ${quorum(situation, "logs", name)} --previous. If that is a setting, set it back and run pulumi up`,
+            remedy: `Its log says why: ${quorum(situation, "logs", name)} --previous`,
         };
     }
     if (!reason.endsWith("Error")) return undefined;

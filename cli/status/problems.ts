@@ -1,21 +1,28 @@
 // The third answer: what needs a person, and what that person should do. States that pass by themselves are left out. Pure.
 
 import { KEEP, RELEASED } from "../../components/plan/kept-data";
-import { POD_ANNOTATION } from "../../components/plan/description";
 import { addOnServices, objectNames, podOf } from "../../components/plan/names";
 import { STALE_SECONDS } from "../../components/pod/report";
+import { servesWrites } from "./answers";
 import { fillingDisk, fullDisk, hangingGrowth } from "./disks";
-import { isUpdating, type Member, type Situation, START_SECONDS, startOf } from "./members";
+import { failedLogins, isPooler, loginProblem } from "./logins";
+import {
+    isUpdating,
+    isWorking,
+    type Member,
+    type Situation,
+    START_SECONDS,
+    startOf,
+} from "./members";
 import { lastEndOf, missingSecret, outageOf } from "./outages";
 import { otherRelease } from "./release";
 import { clause, duration, kubectl, quorum, REFRESH } from "./remedies";
-import { componentOf, conditionOf, secondsSince } from "./snapshot";
+import { componentOf, conditionOf, isOfUpdate, secondsSince } from "./snapshot";
 import type { Problem } from "./status";
+import { interruptedUpdate } from "./updates";
 
 /** How long a server that was ready may be silent, in seconds. */
 const SILENCE_SECONDS = 30;
-/** An update goes on to the next member within this many seconds after the previous one is ready. */
-const PAUSE_SECONDS = 120;
 
 /** The problems of the database itself, the most urgent first: causes come before their effects. */
 export function problemsOf(situation: Situation): Problem[] {
@@ -44,6 +51,7 @@ export function problemsOf(situation: Situation): Problem[] {
             addOnOutOfMemory(situation, addOn),
             unreadyAddOn(situation, addOn),
         ]),
+        ...(isUpdating(situation) ? [] : loginProblems(situation)),
         ...jobsWithoutFiles(situation),
         interruptedUpdate(situation),
         isUpdating(situation) ? undefined : otherRelease(situation),
@@ -185,21 +193,22 @@ function secondsUnready(situation: Situation, { pod }: Member): number {
 
 function silentServer(situation: Situation, member: Member): Problem | undefined {
     const { name, report, state, isRemote } = member;
-    if (state !== "down" || !report || report.problems.length > 0) return undefined;
+    if (state !== "down" || !report || report.problems.length > 0 || isWorking(member))
+        return undefined;
     if (!isRemote && secondsUnready(situation, member) < SILENCE_SECONDS) return undefined;
     return {
         what: `The server of ${name} does not answer: ${report.silence ?? ""}`,
         remedy: isRemote
             ? lookInZone(situation, member)
-            : `Its log says whether it recovers: ${quorum(situation, "logs", name)}. If it hangs: ${quorum(situation, "restart", name)}`,
+            : `Its log says whether it recovers: ${quorum(situation, "logs", name)}`,
     };
 }
 
-/** The last resort for a cause that no agent knows. A copy can take hours, so the remedy is only to look. */
+/** The last resort for a cause that no agent knows. So the remedy is only to look. */
 function staysOutside(situation: Situation, member: Member): Problem | undefined {
     const { name, state, report, reason = "" } = member;
     const seconds = secondsUnready(situation, member);
-    const isExplained = report?.problems.length || report?.disk?.isFull;
+    const isExplained = report?.problems.length || report?.disk?.isFull || isWorking(member);
     if (state !== "unready" || isExplained || isUpdating(situation) || seconds < START_SECONDS)
         return undefined;
     return {
@@ -219,18 +228,18 @@ function silentAgent(situation: Situation, member: Member): Problem | undefined 
         what: `The agent of ${name} does not report, so the state of its server is unknown`,
         remedy: isRemote
             ? lookInZone(situation, member)
-            : `Its log says why: ${quorum(situation, "logs", name)}. If it has lost its rights: ${REFRESH}`,
+            : `Its log says why: ${quorum(situation, "logs", name)}`,
     };
 }
 
-/** Only the newest job of each purpose counts. Backups have their own alarms, and a failed client is over. */
+/** Only the newest job of each purpose counts. */
 function failedJobs(situation: Situation): Problem[] {
     const jobs = [...situation.jobs].sort(({ metadata: one }, { metadata: other }) =>
         one.creationTimestamp!.localeCompare(other.creationTimestamp!),
     );
     return [...new Map(jobs.map((job) => [componentOf(job), job]))].flatMap(([purpose, job]) => {
         const failed = conditionOf(job, "Failed");
-        if (failed?.status !== "True" || ["backup", "client"].includes(purpose)) return [];
+        if (failed?.status !== "True" || !isOfUpdate(job)) return [];
         const { name } = job.metadata;
         const pod = situation.pods.findLast(
             ({ metadata }) => metadata.labels?.["job-name"] === name,
@@ -326,6 +335,22 @@ function unreadyAddOn(
     };
 }
 
+/** Failed logins that no other problem explains. */
+export function loginProblems(situation: Situation): Required<Problem>[] {
+    if (!servesWrites(situation)) return [];
+    const hasPooler = instancesOf(situation, "pooler").some(
+        (pod) => conditionOf(pod, "Ready")?.status === "True",
+    );
+    const isNamed = situation.members.some(({ report }) => report?.problems.length);
+    const all = failedLogins(situation).filter(
+        ({ service, cause }) =>
+            (hasPooler || !isPooler(situation, service)) && !(cause === "server" && isNamed),
+    );
+    // The pooler connects through the database's own Services.
+    const direct = all.filter(({ service }) => !isPooler(situation, service));
+    return (direct.length > 0 ? direct : all).map((login) => loginProblem(situation, login));
+}
+
 /** The end of the name of a ConfigMap with mounted files (components/engines/files.ts). */
 const HASHED = /-[0-9a-f]{10}$/;
 
@@ -345,27 +370,6 @@ function jobsWithoutFiles(situation: Situation): Problem[] {
             remedy: `Delete the job, so that the next one can run: ${kubectl(situation, `delete job ${job}`)}`,
         };
     });
-}
-
-/** An update that has changed no member yet may be waiting for its check, so only one that has changed some of them counts. */
-function interruptedUpdate(situation: Situation): Problem | undefined {
-    const members = situation.members.filter(({ podHash, statefulSet }) => podHash && statefulSet);
-    const previous = members.filter(
-        ({ podHash, statefulSet }) =>
-            statefulSet!.metadata.annotations?.[POD_ANNOTATION] !== podHash,
-    );
-    const isAtRest = members.every(({ pod }) => {
-        const ready = conditionOf(pod, "Ready");
-        return (
-            ready?.status === "True" &&
-            secondsSince(situation, ready.lastTransitionTime) > PAUSE_SECONDS
-        );
-    });
-    if (!isAtRest || previous.length === 0 || previous.length === members.length) return undefined;
-    return {
-        what: `An update has stopped before it has restarted ${previous.map(({ name }) => name).join(", ")}`,
-        remedy: `Continue it: ${REFRESH}`,
-    };
 }
 
 function cordoned({ name, node }: Member): Problem | undefined {

@@ -45,6 +45,15 @@ const REPORT: z.ZodType<Report> = z.object({
             mayBeChosen: z.boolean().optional(),
         })
         .optional(),
+    failedLogins: z
+        .array(
+            z.object({
+                service: name,
+                cause: z.enum(["password", "server", "network"]),
+                message: text,
+            }),
+        )
+        .optional(),
     disk: z.object({ free: z.number(), size: z.number(), isFull: z.boolean() }).optional(),
     growth: z
         .object({

@@ -13,12 +13,20 @@ import { duration, quorum, REFRESH } from "./remedies";
 import { secondsSince } from "./snapshot";
 import type { Problem, Status } from "./status";
 
-type Section<Key extends keyof Status> = Pick<Status, Key | "problems">;
+type Section<Key extends keyof Status> = Pick<Status, Key | "problems"> & {
+    /** What is under way, as a sentence without its full stop. */
+    readonly work?: string | undefined;
+    /** Set while the cluster lacks something that comes by itself. */
+    readonly isPending?: boolean;
+};
 
 const NONE = { problems: [] };
 
 /** Pods write these ConfigMaps. A malformed one must not hide the three answers. */
-function guarded<Key extends keyof Status>(name: string, read: () => Section<Key>) {
+function guarded<Key extends keyof Status>(
+    name: string,
+    read: () => Section<Key>,
+): Section<Key> | Section<never> {
     try {
         return read();
     } catch {
@@ -54,7 +62,13 @@ export function backupOf(situation: Situation): Section<"backup"> {
     return guarded<"backup">(backup.metadata.name, () => {
         const data = backup.data ?? {};
         const status = log.readStatus(data, log.readStatus(data).receiver?.archive);
+        const isPending = log.awaitsFirstBase(status, circumstances.now);
+        const progress = log.progressOf(status, circumstances.now);
         return {
+            isPending,
+            work:
+                progress?.replace(/^a/, "A") ??
+                (isPending ? "The first backup is awaited" : undefined),
             backup: rowsOf(status, circumstances.now),
             // The first update waits for the archive itself.
             problems: reached ? alarmsOf(status, circumstances).map((what) => ({ what })) : [],
@@ -82,6 +96,16 @@ export function certificatesOf(situation: Situation): Section<"certificates"> {
             ...ending("The certificate of the CA", certificates.authority),
         ],
     };
+}
+
+/** Whether the cluster follows another server, and has not taken its writes over. */
+export function isMigrating({ description, follower }: Situation): boolean {
+    if (!description?.migration) return false;
+    try {
+        return !(JSON.parse(follower?.data?.["follower"] ?? "{}") as Progress).done;
+    } catch {
+        return true;
+    }
 }
 
 export function migrationOf(situation: Situation): Section<"migration"> {

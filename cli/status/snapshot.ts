@@ -1,9 +1,10 @@
 // Reads everything that the status is made from. Kubernetes' role `view` is enough, and no member has to answer.
 
+import { text } from "node:stream/consumers";
 import { objectNames, selectorText } from "../../components/plan/names";
 import { backupNames, followerStatus } from "../../components/pod/backup/task";
 import type { Cluster } from "../clusters";
-import { type Kubernetes, type Metadata, type Resource, unless } from "../kubernetes";
+import { type Kubernetes, type Metadata, pathOf, type Resource, unless } from "../kubernetes";
 
 export interface Snapshot extends Cluster {
     /** The API server's time, in milliseconds since 1970. */
@@ -22,6 +23,8 @@ export interface Snapshot extends Cluster {
     readonly secrets?: readonly Metadata[] | undefined;
     /** Left out if the login may not read it. */
     readonly namespaceObject?: Resource<"namespaces"> | undefined;
+    /** Job of `pulumi up` -> the last line of its log. */
+    readonly lastLines?: Readonly<Record<string, string>> | undefined;
     readonly record?: Resource<"endpointslices"> | undefined;
     readonly reports?: Resource<"configmaps"> | undefined;
     readonly reached?: Resource<"configmaps"> | undefined;
@@ -30,7 +33,7 @@ export interface Snapshot extends Cluster {
 }
 
 export interface Scope {
-    /** Whether to read what only a judgement needs: the namespace, and the names of Secrets, whose listing audit logs flag. */
+    /** Whether to read what only a judgement needs: the namespace, the logs of jobs, and the names of Secrets, whose listing audit logs flag. */
     readonly toJudge?: boolean;
 }
 
@@ -45,6 +48,7 @@ export async function readSnapshot(
     const configMap = (name: string) => kubernetes.find("configmaps", { namespace, name });
     const pods = kubernetes.list("pods", ...ours);
     const nodes = pods.then((found) => readNodes(kubernetes, found));
+    const lastLines = pods.then((found) => readLastLines(kubernetes, toJudge ? found : []));
     const objects = await allOf({
         pods,
         statefulSets: kubernetes.list("statefulsets", ...ours),
@@ -60,6 +64,7 @@ export async function readSnapshot(
         namespaceObject: toJudge
             ? unless([403], kubernetes.find("namespaces", { name: namespace }))
             : Promise.resolve(undefined),
+        lastLines,
         record: kubernetes.find("endpointslices", { namespace, name: names.record }),
         reports: readReports(kubernetes, cluster),
         reached: configMap(names.reached),
@@ -77,6 +82,30 @@ export const readReports = (
         namespace: cluster.namespace,
         name: objectNames(cluster).reports,
     });
+
+/** A log comes from the pod's node, which may be lost. The status does not wait longer than this for it, in seconds. */
+const LOG_SECONDS = 2;
+
+async function readLastLines(
+    kubernetes: Kubernetes,
+    pods: Snapshot["pods"],
+): Promise<Record<string, string>> {
+    const lines: Record<string, string> = {};
+    const read = async (pod: Resource<"pods">) => {
+        const { namespace, name, labels } = pod.metadata;
+        const job = labels?.["job-name"];
+        if (!job || !isOfUpdate(pod) || pod.status?.phase !== "Running") return;
+        const query = { container: pod.spec?.containers[0]?.name, tailLines: 1 };
+        const path = pathOf("pods", { namespace, name: `${name}/log` }, query);
+        const signal = AbortSignal.timeout(LOG_SECONDS * 1000);
+        // Lines without a time come from programs that the job runs.
+        const log = await text(await kubernetes.stream(path, { signal }));
+        const [, line] = /^[\d:]{8} (?:== )?(.{1,300})/.exec(log) ?? [];
+        if (line) lines[job] = line;
+    };
+    await Promise.allSettled(pods.map(read));
+    return lines;
+}
 
 async function readNodes(kubernetes: Kubernetes, pods: Snapshot["pods"]) {
     const members = pods.filter(({ metadata }) => metadata.labels?.["quorum.dev/member"]);
@@ -104,3 +133,7 @@ export const conditionOf = <Condition extends { readonly type: string }>(
 /** The purpose of an object, for example `membership`. */
 export const componentOf = ({ metadata }: { readonly metadata: Metadata }): string =>
     metadata.labels?.["app.kubernetes.io/component"] ?? "";
+
+/** Whether a job, or its pod, is one of `pulumi up`. Backups have their own alarms, and clients are people's. */
+export const isOfUpdate = (object: { readonly metadata: Metadata }): boolean =>
+    !["backup", "client"].includes(componentOf(object));

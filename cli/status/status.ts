@@ -14,6 +14,8 @@ export interface Status {
     readonly survivesLoss: Answer & { readonly isByDesign?: true };
     /** What needs a person, the most urgent first. */
     readonly problems: readonly Problem[];
+    /** Work that is under way and needs nobody, each with its progress: a copy, a schema change, a backup, a job of `pulumi up`. */
+    readonly inProgress: readonly string[];
     readonly members: readonly MemberStatus[];
     /** The state of the archive, as rows of a label and a text. Left out if the engine has the add-on backup, and it is off. */
     readonly backup?: readonly (readonly [string, string])[] | undefined;

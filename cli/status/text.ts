@@ -1,4 +1,4 @@
-// The status for people: three answers, the table of members, and then backups, certificates and a migration. Pure.
+// The status for people: three answers, work in progress, the table of members, and then backups, certificates and a migration. Pure.
 
 import { formatBytes } from "../../components/pod/backup/catalogue";
 import { type Paint, type Style, table } from "../terminal";
@@ -19,20 +19,23 @@ export function textOf(status: Status, paint: Paint): string {
 }
 
 function answersOf(status: Status, paint: Paint): string[] {
-    const { acceptsWrites, survivesLoss, problems } = status;
+    const { acceptsWrites, survivesLoss, problems, inProgress } = status;
     const said = ({ answer, reason }: Answer, ifNo: Style) =>
         `${paint(({ yes: "green", no: ifNo, unknown: "yellow" } as const)[answer], answer)}: ${reason}`;
     const [first, ...others] = problems.map(sentence);
     const passing =
         status.verdict === "healthy"
             ? paint("green", "no")
-            : `not yet: this may pass by itself. If it stays: ${quorum(status, "logs")}`;
+            : inProgress.length > 0
+              ? "not yet: work is in progress"
+              : `not yet: this may pass by itself. If it stays: ${quorum(status, "logs")}`;
     const label = (text: string) => paint("bold", text);
     return table([
         [label("Accepts writes"), said(acceptsWrites, "red")],
         [label("Survives a loss"), said(survivesLoss, survivesLoss.isByDesign ? "bold" : "yellow")],
         [label("Needs a person"), first ? `${paint("red", "yes")}: ${first}` : passing],
         ...others.map((other) => ["", `${paint("red", "and")}: ${other}`]),
+        ...inProgress.map((work, at) => [at === 0 ? label("In progress") : "", work]),
     ]);
 }
 

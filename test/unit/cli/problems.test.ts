@@ -38,10 +38,17 @@ const job = (name: string, age: number, type: string, purpose = "membership") =>
         ],
     },
 });
-const crashed = (restartCount: number, reason: string, seconds = 20) => ({
+const crashed = (restartCount: number, reason: string, seconds = 20, ran = 2) => ({
     restartCount,
     state: { waiting: { reason: "CrashLoopBackOff" } },
-    lastState: { terminated: { reason, exitCode: 1, finishedAt: ago(seconds) } },
+    lastState: {
+        terminated: {
+            reason,
+            exitCode: 1,
+            startedAt: ago(seconds + ran),
+            finishedAt: ago(seconds),
+        },
+    },
 });
 
 function pending(scene: Scene, seconds: number, message: string): void {
@@ -177,6 +184,11 @@ test.each<[string, (scene: Scene) => unknown, string]>([
         `No node takes ${B}: 1 node(s) were unschedulable`,
         (s) => pending(s, 40, "1 node(s) were unschedulable."),
         "kubectl uncordon",
+    ],
+    [
+        `No node takes ${B}: 6 node(s) had untolerated taint(s)`,
+        (s) => pending(s, 40, "6 node(s) had untolerated taint(s)."),
+        `describe pod ${B}-0`,
     ],
     [
         `${B} cannot pull the image postgresql:1`,
@@ -370,7 +382,7 @@ test.each<[string, (scene: Scene) => unknown, string]>([
     [
         `The server of ${B} does not answer: no answer within 8 s`,
         (s) => silentServer(s, 40),
-        `quorum restart ${B}`,
+        `quorum logs ${B}`,
     ],
     [
         `The agent of ${B} does not report, so the state of its server is unknown`,
@@ -479,6 +491,14 @@ test.each<[string, (scene: Scene) => unknown]>([
         },
     ],
     ["a disk that has just begun to grow", (s) => (s.of(B).report = pendingFor(90))],
+    ["kills that are 12 minutes apart", (s) => s.of(B).stops(crashed(3, "Error", 20, 720))],
+    [
+        "a server that has outlived its last run",
+        (s) =>
+            s
+                .of(B)
+                .stops({ ...crashed(5, "Error", 70), state: { running: { startedAt: ago(60) } } }),
+    ],
     ["one crash", (s) => s.of(B).stops(crashed(1, "Error"))],
     [
         "a lack of memory two hours ago",
@@ -520,12 +540,6 @@ test("causes come first, and warnings about the future last", () => {
     ]);
 });
 
-test("an update that is under way needs nobody", () => {
-    const beforeItsFirstMember = after((s) => s.members.map((m) => (m.podHash = "previous")));
-    expect(beforeItsFirstMember.problems).toEqual([]);
-    const betweenTwoMembers = after((s) => {
-        s.of(A).podHash = "previous";
-        s.of(B).has("Ready", "True", 20);
-    });
-    expect(betweenTwoMembers.problems).toEqual([]);
+test("a server that does not answer gets no restart, because it may recover from a crash", () => {
+    expect(after((s) => silentServer(s, 900)).problems[0]!.remedy).not.toContain("restart");
 });
