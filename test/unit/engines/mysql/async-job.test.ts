@@ -9,6 +9,21 @@ import { AWAY, serverError, STARTED, WITHOUT_DATA } from "./servers-imitation.js
 const OPENS = /read_only=OFF/;
 const TWO = { members: [A, B] };
 
+test.each([
+    ["a full disk", serverError(1114, "The table '#sql1' is full"), "and fails a query: The table"],
+    ["no connection", serverError(1040, "Too many connections"), "and fails a query: Too many"],
+    ["other passwords", serverError(1045, "Access denied"), "and does not take the passwords"],
+])("a primary with %s runs, so it is not given up", async (_, failure, said) => {
+    for (const givenUp of [[], [A]]) {
+        const scene = new MysqlScene("async");
+        scene.imitation.set(A, { failure });
+        const { output } = await scene.update({ primary: B, givenUp });
+        expect(output).toContain(`REFUSED: ${A} runs, ${said}`);
+        expect(output).not.toContain("failover:");
+        expect(scene.imitation.whoGot(OPENS)).toEqual([]);
+    }
+});
+
 describe("a member that leaves", () => {
     test("is retired when it no longer replicates, even if its machine and its pod are gone", async () => {
         const scene = new MysqlScene("async");

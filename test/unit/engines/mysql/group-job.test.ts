@@ -193,6 +193,14 @@ describe("after an outage of all members", () => {
         expect(output).not.toContain("failover:");
     });
 
+    test("a member that fails a query runs, so it is not given up", async () => {
+        const scene = withoutC();
+        scene.imitation.set(C, { failure: serverError(1114, "The table '#sql1' is full") });
+        const { output } = await scene.update({ givenUp: [C] });
+        expect(output).toContain(`REFUSED: ${C} runs, and fails a query: The table`);
+        expect(scene.api.record.members).toEqual([A, B, C]);
+    });
+
     test("the job waits for a lost member, and names the override", async () => {
         const scene = withoutC();
         expect((await scene.update()).output).toMatch(
