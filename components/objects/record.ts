@@ -104,7 +104,7 @@ function registerSlice(
  */
 export function registerReached(
     { spec, named, metadata, options, adoptingProvider }: Cluster,
-    reached: Reached & { readonly holder: pulumi.Output<string>; readonly update?: string },
+    reached: Reached & { readonly holder: pulumi.Output<string>; readonly update: string },
     hooks?: pulumi.ResourceHookBinding,
 ): void {
     const name = objectNames(spec).reached;
@@ -115,7 +115,7 @@ export function registerReached(
                 ...metadata(name),
                 annotations: {
                     [STACK_ID_ANNOTATION]: reached.holder,
-                    ...(reached.update !== undefined && { [COMPLETED_ANNOTATION]: reached.update }),
+                    [COMPLETED_ANNOTATION]: reached.update,
                 },
             },
             data: writeReached(reached),

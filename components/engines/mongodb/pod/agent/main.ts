@@ -6,6 +6,7 @@ import { sender } from "../connections";
 import { PRIVATE } from "../plans";
 import { ReplicaSet } from "../replica-set";
 import { trustedBy } from "./certificates";
+import { loginVerbs } from "./logins";
 import { agentVerbs } from "./verbs";
 
 runAgent({
@@ -15,4 +16,5 @@ runAgent({
         const send = sender(pod, () => trustedBy(pod, files));
         return agentVerbs({ member, files, set: new ReplicaSet(pod, send) });
     },
+    logins: loginVerbs,
 });

@@ -8,6 +8,7 @@ import { Refused } from "../../../../pod/log";
 import type { Pod } from "../../../../pod/pod";
 import { NETWORK } from "../connection";
 import { copyAnew, keepData } from "./commands";
+import { loginVerbs } from "./logins";
 import { OwnServer } from "./own-server";
 import { agentVerbs } from "./verbs";
 
@@ -18,5 +19,6 @@ const command = (work: (own: OwnServer) => Promise<string>) => async (pod: Pod, 
 
 runAgent({
     verbs: (member) => agentVerbs(new OwnServer(member, NETWORK)),
+    logins: loginVerbs,
     commands: { "copy-anew": command(copyAnew), "keep-data": command(keepData) },
 });

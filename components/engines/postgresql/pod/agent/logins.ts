@@ -3,9 +3,8 @@
 import { addOnServices } from "../../../../plan/names";
 import { ATTEMPT_SECONDS, type LoginVerbs, ownServices } from "../../../../pod/agent/logins";
 import type { Pod } from "../../../../pod/pod";
-import { type Network, networkOf, withSession } from "../network";
+import { networkOf, withSession } from "../network";
 import { Pooler } from "../pooler";
-import type { Login } from "../session";
 
 const INVALID_PASSWORD = "28P01";
 const INVALID_AUTHORIZATION = "28000";
@@ -20,7 +19,8 @@ interface ServerError {
     readonly message: string;
 }
 
-export function loginVerbs(pod: Pod, network: Network = networkOf(pod)): LoginVerbs {
+export function loginVerbs(pod: Pod): LoginVerbs {
+    const network = networkOf(pod);
     const { writes, reads } = addOnServices(pod.cluster).pooler;
     const pooler = new Pooler(pod, network);
     return {
@@ -30,14 +30,11 @@ export function loginVerbs(pod: Pod, network: Network = networkOf(pod)): LoginVe
         ],
         logIn(service) {
             const { database } = pod.cluster;
-            const common = {
-                ...{ host: pod.serviceHost(service), database, user: database },
-                ...{ password: pod.password("app-password"), seconds: ATTEMPT_SECONDS },
-            };
-            const login: Login = [writes, reads].includes(service)
-                ? { to: "pooler", ...common }
-                : { to: "member", ...common, authority: pod.certificate("ca.crt") };
-            // PgBouncer turns to a server only for a statement.
+            const [host, password] = [pod.serviceHost(service), pod.password("app-password")];
+            const account = { database, user: database, password };
+            if ([writes, reads].includes(service)) return pooler.logIn(host, account);
+            const server = { host, authority: pod.certificate("ca.crt"), seconds: ATTEMPT_SECONDS };
+            const login = { to: "member", ...server, ...account } as const;
             return withSession(network, login, (session) => session.rows("SELECT 1"));
         },
         causeOf(error) {
