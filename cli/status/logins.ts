@@ -1,7 +1,7 @@
 // The Services through which the application's user cannot log in, as the members' agents have tried it. Pure.
 
 import { addOnServices, objectNames } from "../../components/plan/names";
-import type { FailedLogin } from "../../components/pod/agent/logins";
+import type { FailedLogin } from "../../components/pod/report";
 import type { Situation } from "./members";
 import { kubectl, quorum } from "./remedies";
 import { isMigrating } from "./sections";

@@ -2,18 +2,10 @@
 // the network, so the agents try for it. Only the report learns of the result.
 
 import { messageOf } from "../log";
-import type { Observation } from "../report";
+import type { FailedLogin, Observation } from "../report";
 import { within } from "../wait";
 import type { Member } from "./member";
 import type { Observer } from "./observer";
-
-/** A login of the application's user that keeps failing. */
-export interface FailedLogin {
-    readonly service: string;
-    /** `network`: no verified server has answered. `server`: one has answered with another error than that of a wrong password. */
-    readonly cause: "password" | "server" | "network";
-    readonly message: string;
-}
 
 export interface LoginVerbs {
     /** The Services through which applications reach the database now. The first is the one for writes. */

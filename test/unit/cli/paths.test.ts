@@ -1,6 +1,6 @@
 // The status judges the ways by which applications reach the database. test/servers/logins.test.ts has the logins themselves.
 import { expect, test } from "vitest";
-import type { FailedLogin } from "../../../components/pod/agent/logins.js";
+import type { FailedLogin } from "../../../components/pod/report.js";
 import { A, after, B, C, metadata, type Scene } from "./scene.js";
 
 const SERVICES = ["orders", "orders-read", "orders-pooler", "orders-pooler-read"];
