@@ -31,7 +31,10 @@ afterAll(() => bench.close());
 function podOf(cluster: LocalCluster, authority = bench.authorityText) {
     const { name, namespace, clusterDomain, database } = cluster.spec;
     const memberDomain = `${namespace}.svc.${clusterDomain}`;
-    const scene = new Scene({}, { cluster: { name, namespace, clusterDomain, database, memberDomain } });
+    const scene = new Scene(
+        {},
+        { cluster: { name, namespace, clusterDomain, database, memberDomain } },
+    );
     scene.api.put("configmaps", `${name}-pooler-certificates`, { data: { "ca.crt": authority } });
     return scene
         .mount("credentials", { "app-password": cluster.password("app") })

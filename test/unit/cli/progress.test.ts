@@ -137,7 +137,7 @@ describe("an update", () => {
             (s) => {
                 began(s, 900);
                 const { annotations } = s.snapshot.reached!.metadata;
-                annotations![COMPLETED_ANNOTATION] = updateIn({ rotate: "2" });
+                Object.assign(annotations!, { [COMPLETED_ANNOTATION]: updateIn({ rotate: "2" }) });
             },
         ],
     ])("that %s needs nobody", (_, change) => expect(after(change).problems).toEqual([]));
