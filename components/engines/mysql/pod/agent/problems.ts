@@ -6,9 +6,9 @@ import {
     adminCommand,
     changedPassword,
     LOGINS,
+    memberCommand,
     type Obstacle,
 } from "../../../../pod/agent/obstacles";
-import { messageOf } from "../../../../pod/log";
 import type { ClusterRecord } from "../../../../pod/record";
 import type { Problem } from "../../../../pod/report";
 import { quoteString, type Sql } from "../sql";
@@ -38,16 +38,21 @@ const logOf = ({ member }: OwnServer): string =>
 const ERRORS = ["applier_status_by_coordinator", "applier_status_by_worker", "connection_status"]
     .map(
         (table) =>
-            `SELECT last_error_message AS text FROM performance_schema.replication_${table} WHERE last_error_number <> 0`,
+            `SELECT last_error_number AS number, last_error_message AS text FROM performance_schema.replication_${table} WHERE last_error_number <> 0`,
     )
     .join(" UNION ");
 
+/** The errors of a transaction that creates a database, a table, a column, an index or a row that the member has already. */
+const EXISTS_ALREADY = [1007, 1050, 1060, 1061, 1062];
+
 /** Why a member does not apply transactions, or cannot join. */
 export const replicationErrors = async (sql: Sql, own: OwnServer): Promise<Problem[]> =>
-    (await textsOf(sql, ERRORS)).map((error) =>
+    (await sql<{ number: number; text: string }>(ERRORS)).map(({ number, text }) =>
         problem(
-            `replication has an error on ${own.member.name}: ${error.replace(/[.\s]+$/, "")}`,
-            `Its agent tries again: ${logOf(own)}. If its data differs from the primary's, ${COPY_AGAIN}`,
+            `replication has an error on ${own.member.name}: ${text.replace(/[.\s]+$/, "")}`,
+            EXISTS_ALREADY.includes(number)
+                ? `It has data that was written only there. Save what you need of it. Then ${COPY_AGAIN}`
+                : `Its agent tries again: ${logOf(own)}`,
         ),
     );
 
@@ -60,7 +65,7 @@ export async function blockedApplier(sql: Sql, { member }: OwnServer): Promise<O
             key: `lock ${blocker.id}`,
             ...problem(
                 `replication on ${member.name} waits for a lock of ${describeBlocker(blocker)}`,
-                `Wait for that session, or end it: ${adminCommand(member, "mysql", "--execute", `KILL ${blocker.id}`)}`,
+                `Wait for that session, or end it: ${adminCommand(member, "mysql", "--root", "--execute", `KILL ${blocker.id}`)}`,
             ),
         }));
 }
@@ -72,7 +77,7 @@ const stoppedImports: Check = async (sql, { member }) => {
     return stopped.map(({ name, host }) =>
         problem(
             `the channel ${name} from ${host} is OFF on ${member.name}`,
-            "Set its filter again, and then start it on the primary (docs/import.md). If the import is over: RESET REPLICA ALL FOR CHANNEL",
+            "Set its filter again, and then start it on the primary (docs/import.md). If the import is over, run RESET REPLICA ALL FOR CHANNEL in quorum sql --admin -- --root",
         ),
     );
 };
@@ -88,22 +93,15 @@ const otherSettings: Check = async (sql, own) => {
                       remedy,
                   ),
               ];
-    try {
-        const persisted = await persistedOf(sql, plan.own.settings);
-        const differences = await differencesOf(sql, plan.own.settings);
-        return [
-            ...differs(
-                persisted,
-                ", ",
-                ", by SET PERSIST",
-                "Run RESET PERSIST there, and delete its pod",
-            ),
-            ...differs(differences, "; ", "", "Correct quorum:settings, or undo a SET GLOBAL"),
-        ];
-    } catch (error) {
-        const what = `${name} does not say which settings it has: ${messageOf(error)}`;
-        return [problem(what, "If that stays so, delete its pod")];
-    }
+    const persisted = await persistedOf(sql, plan.own.settings);
+    const differences = await differencesOf(sql, plan.own.settings);
+    const statements = persisted.map((variable) => `RESET PERSIST ${variable}`).join(";");
+    const reset = adminCommand(own.member, "mysql", "--root", "--execute", statements);
+    const restart = memberCommand(own.member, "restart");
+    return [
+        ...differs(persisted, ", ", ", by SET PERSIST", `Remove them: ${reset}; ${restart}`),
+        ...differs(differences, "; ", "", "Correct quorum:settings, or undo a SET GLOBAL"),
+    ];
 };
 
 const CERTIFICATE_END = `SELECT value AS text FROM performance_schema.tls_channel_status
