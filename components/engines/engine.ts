@@ -305,8 +305,6 @@ interface CertificatesPart extends Pick<CertificatesPlan, "keys"> {
 interface Protocol {
     /** The name in URLs and service bindings, by which clients choose their driver. */
     readonly name: "mongodb" | "mysql" | "postgresql";
-    /** Parameters in a client's URL. */
-    readonly parameters: (spec: PodSpec) => Readonly<Record<string, string>>;
     /**
      * Parameters in the URL of a client that verifies the members. `authority` is the file with the CA's certificate.
      */

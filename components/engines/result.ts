@@ -3,7 +3,7 @@
 import { at } from "../specification/input";
 import type { JobFacts } from "../plan/facts";
 import { mainDatabase, usersOf } from "../plan/users";
-import type { ResultPlan } from "../pod/jobs/result";
+import type { ResultPlan } from "../pod/plans";
 import { jobContainers } from "./containers";
 import type { ContainerPlan, Engine } from "./engine";
 

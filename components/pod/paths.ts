@@ -19,8 +19,6 @@ export const PATHS = {
     recordAccess: "/quorum/record-access",
     /** `ZONE.server`, `ZONE.token` and `ZONE.ca.crt` of the other Kubernetes clusters, for jobs. */
     remotes: "/quorum/remotes",
-    /** Only in the pooler: user -> its password. */
-    userPasswords: "/quorum/user-passwords",
     /** Only in the job and the exporter of the add-on Kine. */
     kinePassword: "/quorum/kine-password",
     /** The token of the service account, where every Kubernetes client looks for it. Patroni looks nowhere else. */

@@ -160,3 +160,16 @@ export interface Update {
         "plan" | "pods" | "wantedMajor" | "rotate" | "users" | "userPasswords" | "outside";
     readonly value: string;
 }
+
+export interface ResultPlan<Settings = unknown> extends JobPlan {
+    /** `quorum:settings` in the engine's form. Left out if there are none. */
+    readonly settings?: Settings;
+    /** Whether the cluster has the job for users and databases. */
+    readonly managesUsers: boolean;
+    /** Whether the Secret with the users' passwords exists. */
+    readonly hasUsers: boolean;
+    /** Whether the application can log in. It cannot before the cutover of a migration. */
+    readonly isOpen: boolean;
+    /** User -> the database at which it logs in through the pooler. Empty without that add-on. */
+    readonly pooled: Readonly<Record<string, string>>;
+}

@@ -16,7 +16,7 @@ import { inputOf, kindAndName, named } from "./registered.js";
 
 const BASE = { name: "orders", zones: '["a","b","c"]' };
 const ENGINES = {
-    mysql: { ...BASE, engine: "mysql", version: "9.7.4" },
+    mysql: { ...BASE, engine: "mysql", version: "9.7.4", allowChanges: '["trust:kine"]' },
     postgresql: { ...BASE, engine: "postgresql", version: "18" },
     yugabytedb: { ...BASE, engine: "yugabytedb" },
 };

@@ -82,7 +82,9 @@ describe("another number of credentials.rotate", () => {
 
     test("is compared when the pooler is ready", () => {
         for (const before of ["Deployment database-pooler", "Job database-rotation"]) {
-            const [job, other] = ["Job database-result", before].map((each) => named(next, each).urn);
+            const [job, other] = ["Job database-result", before].map(
+                (each) => named(next, each).urn,
+            );
             expect(dependsOnTransitively(next, job!, other!)).toBe(true);
         }
     });
@@ -140,7 +142,9 @@ test("other passwords with the same number replace every instance that reads one
     const [before, after] = [await templatesWith("the-first"), await templatesWith("the-second")];
     // Kine, its job and its exporter, the pooler, and three exporters.
     expect(before.size).toBe(7);
-    expect([...before.keys()].filter((name) => before.get(name) === after.get(name))).toEqual(["database-pooler"]);
+    expect([...before.keys()].filter((name) => before.get(name) === after.get(name))).toEqual([
+        "database-pooler",
+    ]);
     expect([...after.values()].join()).not.toContain("the-second");
 });
 

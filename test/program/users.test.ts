@@ -74,25 +74,34 @@ test("the output has a URL that verifies the server, and the password is never o
 
 test("the last job follows the Secrets, and a cluster with nothing to compare has none", async () => {
     const urnOf = (name: string) => named(result, name).urn;
-    expect(dependsOnTransitively(result, urnOf("Job database-result"), urnOf(DELIVERED))).toBe(true);
+    expect(dependsOnTransitively(result, urnOf("Job database-result"), urnOf(DELIVERED))).toBe(
+        true,
+    );
     expect(without.resources.map(({ name }) => name)).not.toContain("database-result");
     const again = await runProgram({ config: WITH_USER, previous: result });
     expect(namesOf(planBetween(result, again), "replace")).toEqual([]);
 });
 
 test("a new cluster is announced as open to every pod, and its archive as unencrypted", async () => {
-    const backup = { addons: '["backup"]', backup: '{"store":{"bucket":"backups","secret":"store"}}' };
+    const backup = {
+        addons: '["backup"]',
+        backup: '{"store":{"bucket":"backups","secret":"store"}}',
+    };
     const { messages } = await runProgram({ config: { ...CONFIG, ...backup }, preview: true });
     const said = messages.map(({ text }) => text).join("\n");
     expect(said).toContain("orders: every pod of the Kubernetes cluster may connect");
-    expect(said).toContain("orders: unless Secret store has ENCRYPTION_KEY before the first backup");
+    expect(said).toContain(
+        "orders: unless Secret store has ENCRYPTION_KEY before the first backup",
+    );
 });
 
 test("a rotation waits for the job for rights, and does not run it again", async () => {
     const config = { ...WITH_USER, credentials: '{"rotate":1}' };
     const rotated = await runProgram({ config, previous: result });
     const replaced = namesOf(planBetween(result, rotated), "replace");
-    expect(replaced).toEqual(expect.arrayContaining(["database-user-passwords", "database-result"]));
+    expect(replaced).toEqual(
+        expect.arrayContaining(["database-user-passwords", "database-result"]),
+    );
     expect(inputOf(rotated, "Job database-users", "spec")).toEqual(
         inputOf(result, "Job database-users", "spec"),
     );

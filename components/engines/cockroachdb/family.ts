@@ -207,7 +207,6 @@ export function familyEngine(kin: Kin): Engine {
         membership: (facts) => membership(kin, facts),
         protocol: {
             name: "postgresql",
-            parameters: () => ({ sslmode: "require" }),
             verifying: (authority) => ({ sslmode: "verify-full", sslrootcert: authority }),
         },
     };

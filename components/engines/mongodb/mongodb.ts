@@ -356,7 +356,6 @@ export const mongodb: Engine = {
     exporter,
     protocol: {
         name: "mongodb",
-        parameters: (spec) => ({ ...setParameters(spec), tls: "true", tlsInsecure: "true" }),
         verifying: (authority, spec) => ({
             ...setParameters(spec),
             tls: "true",

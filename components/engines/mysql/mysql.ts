@@ -478,8 +478,6 @@ export const mysql: Engine = {
     exporter,
     protocol: {
         name: "mysql",
-        // Drivers have no common names for parameters, and some drivers refuse unknown ones.
-        parameters: () => ({}),
         // https://dev.mysql.com/doc/refman/9.7/en/connecting-using-uri-or-key-value-pairs.html
         verifying: (authority) => ({ "ssl-mode": "VERIFY_IDENTITY", "ssl-ca": authority }),
     },

@@ -661,7 +661,6 @@ export const postgresql: Engine = {
     exporter,
     protocol: {
         name: "postgresql",
-        parameters: () => ENCRYPTED,
         verifying: (authority) => ({
             ...ENCRYPTED,
             sslmode: "verify-full",

@@ -322,7 +322,6 @@ export const yugabytedb: Engine = {
     membership,
     protocol: {
         name: "postgresql",
-        parameters: () => ({ sslmode: "require" }),
         verifying: (authority) => ({ sslmode: "verify-full", sslrootcert: authority }),
     },
     backup: {

@@ -21,13 +21,14 @@ import type {
     RotationPlan,
     UpgradeCheckPlan,
     UsersPlan,
+    ResultPlan,
 } from "../plans";
 import { type Pod, runCommand } from "../pod";
 import { exportRevisions } from "./kine-exporter";
 import { Passwords } from "./passwords";
 import { type ProbeTask, runProbe } from "./probe";
 import { runMembership } from "./procedure";
-import { compareResult, type ResultPlan } from "./result";
+import { compareResult } from "./result";
 import { startJob } from "./start";
 import { runUpgradeCheck } from "./upgrade-check";
 import { givePasswords, giveRights } from "./users";

@@ -2,24 +2,10 @@
 // difference. Earlier jobs do not fail for these, because one user or one member must not keep the Secrets from everybody else.
 
 import { messageOf, Refused } from "../log";
-import type { JobPlan } from "../plans";
 import { without } from "../record";
 import { type Report, STALE_SECONDS } from "../report";
 import { listOf, missedMembers, readPasswords } from "./users";
 import type { ResultJob, ResultVerbs, UsersVerbs } from "./verbs";
-
-export interface ResultPlan<Settings = unknown> extends JobPlan {
-    /** `quorum:settings` in the engine's form. Left out if there are none. */
-    readonly settings?: Settings;
-    /** Whether the cluster has the job for users and databases. */
-    readonly managesUsers: boolean;
-    /** Whether the Secret with the users' passwords exists. */
-    readonly hasUsers: boolean;
-    /** Whether the application can log in. It cannot before the cutover of a migration. */
-    readonly isOpen: boolean;
-    /** User -> the database at which it logs in through the pooler. Empty without that add-on. */
-    readonly pooled: Readonly<Record<string, string>>;
-}
 
 /** How long a difference may last, in seconds. A replica and the pooler get a change within that time. */
 const PATIENCE_SECONDS = 20;

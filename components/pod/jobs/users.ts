@@ -11,13 +11,12 @@
 import { ACCESS_LEVELS } from "../../specification/rights";
 import { decoded } from "../kubernetes";
 import { keepSecret, messageOf, Refused } from "../log";
+import { MANAGED } from "../notes";
 import type { Account } from "../plans";
 import { union, without } from "../record";
 import type { Job } from "./job";
 import type { UsersJob, UsersVerbs } from "./verbs";
 
-/** Begins the note of an account that this job manages. Words follow: its rights, and those below. */
-const MANAGED = "Managed by Quorum:";
 /** The account existed before, and may have any right. */
 const UNKNOWN = "unknown";
 /** A job has locked the account. Later jobs end no session of it, because its routines run under its name for other users. */

@@ -7,6 +7,7 @@ import type {
     KinePlan,
     MajorUpgradePlan,
     MembershipPlan,
+    ResultPlan,
     RotationPlan,
     UpgradeCheckPlan,
     UsersPlan,
@@ -17,7 +18,6 @@ import type { Job } from "./job";
 import type { Revisions } from "./kine-exporter";
 import type { Passwords } from "./passwords";
 import type { ProbeVerbs } from "./probe";
-import type { ResultPlan } from "./result";
 
 export type MembershipJob<Own = unknown> = Job<MembershipPlan<Own>>;
 export type UpgradeCheckJob<Own = unknown> = Job<UpgradeCheckPlan<Own>>;

@@ -35,7 +35,9 @@ export const newPasswords: Step = {
         // After a failover in an earlier step, the update would also move leadership back.
         const primary = await journey.leader();
         const poolers = async () =>
-            [...(await journey.namespace.uids("replicasets")).keys()].filter((each) => each.startsWith(`${journey.name}-pooler`));
+            [...(await journey.namespace.uids("replicasets")).keys()].filter((each) =>
+                each.startsWith(`${journey.name}-pooler`),
+            );
         const instances = await poolers();
         await unnoticed(journey, async () => {
             const { output } = await journey.up({ ...nextRotation(journey), primary });

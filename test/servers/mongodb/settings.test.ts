@@ -53,13 +53,22 @@ test("a server that was started with every harmless setting has all of them in f
     const { spec } = new LocalCluster(bench, mongodb);
     const values = ["true", "0.25", "3", "20000", "zstd,zlib", "zlib", "slowOp"];
     const settings = Object.fromEntries(
-        Object.entries(HARMLESS).map(([name, { has }]) => [name, values.find((each) => has(each, spec))!]),
+        Object.entries(HARMLESS).map(([name, { has }]) => [
+            name,
+            values.find((each) => has(each, spec))!,
+        ]),
     );
     const cluster = new LocalCluster(bench, mongodb, { name: "tuned", settings });
     writeFileSync(`${cluster.disk}/mongod.conf`, JSON.stringify(withSettings({}, settings)));
     const account = `db.createUser({ user: "quorum", pwd: "${cluster.password("admin")}", roles: ["root"] })`;
     await Server.empty(cluster, account, "--config=/quorum/data/mongod.conf");
     const [program] = resultContainers(mongodb, cluster.facts, false);
-    const plan = JSON.stringify({ ...(JSON.parse(program!.plan!) as object), timeout: 1, isOpen: false });
-    expect((await new Scripts(cluster).run({ ...program!, plan })).output).toContain(": the settings are in force.");
+    const plan = JSON.stringify({
+        ...(JSON.parse(program!.plan!) as object),
+        timeout: 1,
+        isOpen: false,
+    });
+    expect((await new Scripts(cluster).run({ ...program!, plan })).output).toContain(
+        ": the settings are in force.",
+    );
 });

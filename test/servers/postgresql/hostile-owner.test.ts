@@ -340,7 +340,13 @@ test("the pooler gives the owner its database, and neither its console nor anoth
     const follower = await scripts.start(usersContainer(cluster, "follow"), {
         "/run/pooler": users,
     });
-    onTestFailed(() => console.log(follower.output(), bouncer.output().slice(-3000), bouncer.output().slice(0, 900)));
+    onTestFailed(() =>
+        console.log(
+            follower.output(),
+            bouncer.output().slice(-3000),
+            bouncer.output().slice(0, 900),
+        ),
+    );
     const logsIn = (user: string, password: string) => isAllowed(pooled({ user, password }));
     const connected = new pg.Client({ host, ...account, ssl: { rejectUnauthorized: false } });
     await connected.connect();

@@ -1,12 +1,12 @@
 // The jobs for users and databases and the last job of an update, with an imitated database whose sessions keep the rights that they began with. The job is killed at every
 // step, and the next one has another plan. test/servers/users.ts has the real servers.
 import { expect, test } from "vitest";
-import { compareResult, type ResultPlan } from "../../../components/pod/jobs/result.js";
+import { compareResult } from "../../../components/pod/jobs/result.js";
 import { givePasswords, giveRights } from "../../../components/pod/jobs/users.js";
 import type { ResultVerbs, UsersVerbs } from "../../../components/pod/jobs/verbs.js";
 import { encoded } from "../../../components/pod/kubernetes.js";
 import { Refused } from "../../../components/pod/log.js";
-import type { Account, UsersPlan } from "../../../components/pod/plans.js";
+import type { Account, UsersPlan, ResultPlan } from "../../../components/pod/plans.js";
 import { A, B, Scene } from "./scene.js";
 
 interface Stored {

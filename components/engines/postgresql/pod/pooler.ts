@@ -4,11 +4,10 @@
 // Whoever stops a server as planned pauses the pooler before. The member that leads afterwards resumes it, and also looks regularly for a
 // pause that was forgotten. Every command has a time limit and no command fails, so no member waits for the pooler for ever.
 
-import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { addOnCertificates, addOnServices } from "../../../plan/names";
 import type { Pod } from "../../../pod/pod";
 import { within } from "../../../pod/wait";
-import { ADMIN, verifierOf } from "./accounts";
+import { ADMIN } from "./accounts";
 import { type Network, withSession } from "./network";
 import { POOLER_PORTS } from "./plans";
 import type { Login } from "./session";
@@ -23,22 +22,6 @@ export type Traffic = keyof typeof POOLER_PORTS;
 
 /** PgBouncer's own database, for its commands. */
 const CONSOLE = "pgbouncer";
-
-/** PgBouncer's list of users. It needs the users' passwords to log in at members. Of Quorum's password it gets only the verifier. */
-export function poolerUsers(pod: Pod): string {
-    const folder = pod.paths.userPasswords;
-    // The kubelet's own files begin with a dot.
-    const users = (existsSync(folder) ? readdirSync(folder) : []).filter(
-        (name) => !name.startsWith("."),
-    );
-    return [
-        [pod.cluster.database, pod.password("app-password")],
-        ...users.map((name) => [name, readFileSync(`${folder}/${name}`, "utf8")]),
-        [ADMIN, verifierOf(pod.password("patroni-password"))],
-    ]
-        .map(([name, password]) => `"${name!}" "${password!}"\n`)
-        .join("");
-}
 
 /** An account, and the port at which it logs in. */
 type Account = Pick<Extract<Login, { to: "pooler" }>, "user" | "password" | "database" | "port">;

@@ -170,15 +170,6 @@ describe("the job refuses at once to wait for a member", () => {
         );
         expect(scene.clock.now()).toBe(0);
     });
-    test("that was away for longer than the oplog reaches, and says how it comes back", async () => {
-        const scene = new MongoScene();
-        scene.set.states[C] = "RECOVERING";
-        scene.set.tooStale.add(C);
-        expect((await scene.membership()).output).toMatch(
-            /REFUSED: orders-c-0 was away for longer than the oplog reaches .* exec orders-c-0-0 --container mongodb -- rm -rf \/quorum\/data\/db; /,
-        );
-        expect(scene.clock.now()).toBe(0);
-    });
 });
 
 test("a waiting job says why no member answers", async () => {

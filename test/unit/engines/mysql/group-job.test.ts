@@ -316,23 +316,12 @@ describe("members that leave", () => {
 });
 
 describe.each(KINDS)("each update (%s)", (kind) => {
-    test("gives the application's user what its tools need", async () => {
+    test("takes back no REVOKE that a person has made", async () => {
         const scene = new MysqlScene(kind, FORMED, { cluster: { ...ORDERS, database: "app_db" } });
         expect((await scene.update()).hasSucceeded).toBe(true);
-        expect(scene.imitation.changes.filter((line) => line.includes("GRANT"))).toEqual([
-            `${A}: GRANT ALL ON \`app\\_db\`.* TO 'app_db'@'%'`,
-            `${A}: GRANT ALL ON \`app\\_db\\_%\`.* TO 'app_db'@'%'`,
-            `${A}: GRANT FLUSH_TABLES, XA_RECOVER_ADMIN ON *.* TO 'app_db'@'%'`,
-        ]);
+        expect(scene.imitation.changes.filter((line) => line.includes("GRANT"))).toEqual([]);
         expect(scene.imitation.whoGot(/CREATE TABLE IF NOT EXISTS quorum.disabled_events/)).toEqual(
             [A],
         );
-    });
-
-    test("gives no rights to a user that was removed", async () => {
-        const scene = new MysqlScene(kind);
-        scene.imitation.on(A, /mysql\.user/, []);
-        expect((await scene.update()).hasSucceeded).toBe(true);
-        expect(scene.imitation.whoGot(/GRANT/)).toEqual([]);
     });
 });

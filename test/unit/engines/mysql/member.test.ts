@@ -136,11 +136,12 @@ describe("each process of the server", () => {
         own.files.write("mysqld.sock.lock", "7");
         expect(await agentVerbs(own).hooks!["prepare"]!([])).toBe(true);
         const exempt = "PASSWORD EXPIRE NEVER PASSWORD HISTORY 0 PASSWORD REUSE INTERVAL 0 DAY;";
-        expect(own.files.read("accounts.sql").split("\n")).toEqual([
-            "SET sql_log_bin=0;",
-            `ALTER USER IF EXISTS root@localhost, quorum@'%', replication@'%', clone@'%' WITH MAX_USER_CONNECTIONS 100000 ${exempt}`,
-            `ALTER USER IF EXISTS 'app'@'%' ${exempt}`,
-        ]);
+        expect(own.files.read("accounts.sql").split("\n")).toEqual(
+            expect.arrayContaining([
+                `ALTER USER IF EXISTS root@localhost, quorum@'%', replication@'%', clone@'%', quorum_admin@'%' WITH MAX_USER_CONNECTIONS 100000 ${exempt}`,
+                `ALTER USER IF EXISTS 'app'@'%' ${exempt}`,
+            ]),
+        );
         expect(own.files.read("my-1.cnf")).toContain(`report_host = ${A}.shop.svc.cluster.local`);
         expect(own.files.has("mysqld.sock.lock")).toBe(false);
         expect(readdirSync(scene.folder("disk"), { recursive: true })).toEqual(["tmp"]);

@@ -308,7 +308,7 @@ describe("access", () => {
 
     test("the membership job has reserved connections, beside those for superusers", () => {
         expect(postgresql.configuration(facts(spec()))["patroni.yml"]).toContain(
-            '"reserved_connections": "3"',
+            '"reserved_connections": "7"',
         );
     });
 

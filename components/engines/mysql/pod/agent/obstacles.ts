@@ -86,7 +86,7 @@ export async function obstacles(own: OwnServer, seen: Observation): Promise<Obst
 }
 
 const run = (member: Member, statements: string): string =>
-    adminCommand(member, "mysql", "--execute", statements);
+    adminCommand(member, "mysql", "--root", "--execute", statements);
 
 export function obstaclesIn(findings: Findings, member: Member, seen: Observation): Obstacle[] {
     const { name, record } = member;

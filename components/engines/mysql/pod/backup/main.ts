@@ -3,6 +3,7 @@
 import { rmSync } from "node:fs";
 import { main } from "../../../../pod/backup/main";
 import { STORED } from "../stored";
+import { takeCharacterSets } from "./clone-settings";
 import { migrationOf } from "./migration";
 import { hasAll, receive, unionOf } from "./receive";
 import { detach, open } from "./recover";
@@ -43,6 +44,7 @@ main((context) => {
             const helper = `${folder}/helper`;
             const plugins = "--plugin-load-add=mysql_clone.so";
             const { sql, process } = await startServer(context, helper, [plugins]);
+            await takeCharacterSets(sql, await memberAt(runner, cluster, donor));
             const password = quoteString((await cluster.passwords())("clone"));
             const { host, port } = await endpointOf(runner, cluster, donor);
             await sql(`SET GLOBAL clone_valid_donor_list='${host}:${port}', GLOBAL clone_ssl_ca='${await authorityOf(runner, cluster)}';

@@ -41,7 +41,8 @@ export async function followPasswords(pod: Pod, file: string, network: Network):
             if (loaded.get(port) === text) continue;
             await reload(network, dirname(file), port).then(
                 () => loaded.set(port, text),
-                (error: unknown) => log.say(`PgBouncer has not read the list yet: ${messageOf(error)}`),
+                (error: unknown) =>
+                    log.say(`PgBouncer has not read the list yet: ${messageOf(error)}`),
             );
         }
         await pod.clock.sleep(ROUND_SECONDS);
@@ -52,7 +53,15 @@ export async function followPasswords(pod: Pod, file: string, network: Network):
 const reload = (network: Network, host: string, port: number) =>
     withSession(
         network,
-        { to: "socket", host, port, database: "pgbouncer", user: "pgbouncer", options: "", seconds: 5 },
+        {
+            to: "socket",
+            host,
+            port,
+            database: "pgbouncer",
+            user: "pgbouncer",
+            options: "",
+            seconds: 5,
+        },
         (session) => session.rows("RELOAD"),
     );
 

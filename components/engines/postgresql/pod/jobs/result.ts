@@ -74,9 +74,11 @@ export function resultVerbs(job: ResultJob<UserSettings>, network: Network): Res
         data: async () => [...(await lostSlots()), ...(await invalidIndexes())],
         logInAtPooler: async (user, password, database) => {
             const host = pod.serviceHost(addOnServices(pod.cluster).pooler.writes);
-            await new Pooler(pod, network).logIn(host, { user, password, database }).catch((error: unknown) => {
-                if (!AFTER_LOGIN.test(messageOf(error))) throw error;
-            });
+            await new Pooler(pod, network)
+                .logIn(host, { user, password, database })
+                .catch((error: unknown) => {
+                    if (!AFTER_LOGIN.test(messageOf(error))) throw error;
+                });
         },
     };
 }
