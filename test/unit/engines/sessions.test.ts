@@ -68,7 +68,7 @@ const ALLOWED: Readonly<Record<string, string>> = {
     "postgresql/pod/agent/upgrade/trial.ts": "psql pg_dump pg_dumpall",
     // Clients for people.
     "postgresql/pod/scripts/client.sh": "psql psql psql",
-    "mysql/pod/scripts/client.sh": "mysql mysql",
+    "mysql/pod/scripts/client.sh": "mysql mysql mysql mysql",
     "mongodb/pod/scripts/client.sh": "mongosh",
     "yugabytedb/pod/scripts/client.sh": "ysqlsh",
     "cockroachdb/pod/scripts/client.sh": "sql sql",

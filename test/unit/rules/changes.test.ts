@@ -409,9 +409,11 @@ describe("versions and images", () => {
 describe("a specification that an older release stored", () => {
     const specs = ENGINE_NAMES.map((engine) => {
         const addons = engine === "mysql" || engine === "postgresql" ? ["kine" as const] : [];
-        return acceptSpec({ name: "orders", engine, zones: ["a", "b", "c"], addons }).spec;
+        const allowChanges = engine === "mysql" ? ["trust:kine"] : [];
+        return acceptSpec({ name: "orders", engine, zones: ["a", "b", "c"], addons, allowChanges })
+            .spec;
     });
-    const required = ["name", "engine", "zones", "addons"];
+    const required = ["name", "engine", "zones", "addons", "allowChanges"];
     const missing = specs.flatMap((spec) =>
         Object.entries(spec)
             .filter(([key]) => !required.includes(key))

@@ -20,6 +20,7 @@ import { memberOf, type Running, type RunningMember } from "../../../components/
 import type { ClusterSpecInput } from "../../../components/specification/spec.js";
 import { inConfiguration } from "../../../components/specification/wording.js";
 import { diskOf } from "../pod/stamps.js";
+import { isParticular } from "./particular.js";
 
 const base: ClusterSpecInput = {
     name: "orders",
@@ -61,7 +62,7 @@ const specOf = (asked: ClusterSpecInput, pods: Record<string, string> = ALL): Co
     pods,
 });
 const texts = (remarks: readonly Remark[]) =>
-    remarks.map(({ severity, text }) => `${severity}: ${text}`);
+    remarks.filter(isParticular).map(({ severity, text }) => `${severity}: ${text}`);
 
 interface Update {
     readonly from?: ClusterSpecInput;

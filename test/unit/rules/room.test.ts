@@ -13,6 +13,7 @@ import { acceptPlaced } from "../../../components/rules/places.js";
 import type { Running } from "../../../components/running/running.js";
 import { type ClusterSpecInput, ENGINE_NAMES } from "../../../components/specification/spec.js";
 import { GIB, MIB } from "../../../components/specification/quantity.js";
+import { isParticular } from "./particular.js";
 
 const node = (name: string, zone?: string, over: Partial<InventoryNode> = {}): InventoryNode => ({
     name,
@@ -41,9 +42,9 @@ function placed(running: Running | undefined, input = orders) {
 /** The remarks of preview on a new cluster. */
 function said(running: Running, input = orders): string[] {
     const { spec } = acceptPlaced(input, running, inConfiguration());
-    return remarksOn({ newInputs: spec }, { input, running }).map(
-        ({ severity, text }) => `${severity}: ${text}`,
-    );
+    return remarksOn({ newInputs: spec }, { input, running })
+        .filter(isParticular)
+        .map(({ severity, text }) => `${severity}: ${text}`);
 }
 
 /** All that preview says about three members in one zone. */

@@ -316,7 +316,7 @@ const HOSTILE: readonly [string, readonly unknown[], string, object?][] = [
     [
         "allowChanges",
         [["everything"]],
-        "must begin with one of backup, combination, diskLost, failover, image",
+        "must begin with one of backup, combination, diskLost, downtime, failover, image",
     ],
     ["allowChanges", [["majorityleaves:a"]], 'did you mean "majorityLeaves"?'],
     ["allowChanges", [["verison:17->18"]], 'did you mean "version"?'],

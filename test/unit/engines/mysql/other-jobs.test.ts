@@ -251,6 +251,7 @@ describe("Kine's job", () => {
     /** `notes` has a row if this cluster has set the account's password. */
     function prepare(scene: MysqlScene, notes: object[] = []) {
         scene.imitation.on(A, /FROM quorum.users/, notes);
+        scene.imitation.on(A, /password_expired/, []);
         const job = scene.job({
             timeout: 20,
             database: "ki_ne",

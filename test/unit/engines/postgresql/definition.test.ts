@@ -213,6 +213,12 @@ describe("access", () => {
                 names: ["orders-reports"],
                 verbs: ["get", "patch"],
             },
+            {
+                apiGroup: "",
+                resource: "configmaps",
+                names: ["orders-pooler-certificates"],
+                verbs: ["get"],
+            },
             { apiGroup: "batch", resource: "cronjobs", names: ["orders-client"], verbs: ["get"] },
             {
                 apiGroup: "apps",

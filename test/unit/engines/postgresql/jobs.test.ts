@@ -128,19 +128,24 @@ test("a verifier is that of its password (RFC 5802)", () => {
 test("new passwords get into the Secret by one write, also if the job runs again, and the job waits until the leader accepts them", async () => {
     const cluster = new ImitatedCluster(FORMED);
     const { scene } = cluster;
-    scene.api.put("secrets", "orders-credentials");
+    scene.mount("certificates", { "ca.crt": "", "node.crt": "", "node.key": "" });
+    scene.api.put("secrets", "orders-credentials", {
+        data: { "servers.superuser-password": btoa("old"), "servers.app-password": btoa("old") },
+    });
     const secret = () =>
         decoded(scene.api.get("secrets", "orders-credentials") as KubernetesObject<"secrets">);
     cluster.sql = ({ login }) => {
-        const isNew = login.to === "member" && login.password === secret()["app-password"];
-        if (scene.clock.now() < 90 || !isNew) throw new Error("password authentication failed");
-        return [{}];
+        const isNew =
+            login.to === "member" && login.password === secret()["servers.superuser-password"];
+        const isBehind = secret()["rotated"] === "2" && scene.clock.now() < 90;
+        if (isBehind || !isNew) throw new Error("password authentication failed");
+        return [];
     };
     const run = async () => {
         const job = scene.job({
             timeout: 60,
             number: "2",
-            lengths: { "app-password": 32, "admin-password": 32 },
+            lengths: { "app-password": 32, "superuser-password": 32 },
             own: {},
         });
         return scene.ending(rotate(job, await Passwords.read(job), cluster.network()));

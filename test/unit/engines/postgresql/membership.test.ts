@@ -413,7 +413,7 @@ describe("a member that leaves", () => {
             "only it has caught up",
             B,
             { lag: 1e8 },
-            "REFUSED: a majority of the members that stay has not caught up",
+            "REFUSED: a majority of orders-a-0, orders-b-0 has not caught up",
             [],
         ],
         ["a member that stays lacks a few bytes", B, { lag: 100 }, LACKS_WRITES, [C]],
