@@ -1038,6 +1038,9 @@ Service database-a-0-service:
       - name: mysql
         port: 3306
         targetPort: 3306
+      - name: mysql-admin
+        port: 33062
+        targetPort: 33062
     publishNotReadyAddresses: true
     selector:
       app.kubernetes.io/instance: orders
@@ -1077,6 +1080,10 @@ Service database-peers:
         port: 3306
         protocol: TCP
         targetPort: 3306
+      - name: mysql-admin
+        port: 33062
+        protocol: TCP
+        targetPort: 33062
     publishNotReadyAddresses: true
     selector:
       app.kubernetes.io/component: member
@@ -1193,6 +1200,8 @@ StatefulSet database-a-0:
             ports:
               - containerPort: 3306
                 name: mysql
+              - containerPort: 33062
+                name: mysql-admin
             readinessProbe:
               failureThreshold: 2
               httpGet:

@@ -919,6 +919,14 @@ Role database-a-0-role:
         - get
         - patch
     - apiGroups:
+        - ""
+      resourceNames:
+        - orders-pooler-certificates
+      resources:
+        - configmaps
+      verbs:
+        - get
+    - apiGroups:
         - batch
       resourceNames:
         - orders-client
@@ -1060,6 +1068,14 @@ Role database-membership-role:
       verbs:
         - get
         - patch
+    - apiGroups:
+        - ""
+      resourceNames:
+        - orders-pooler-certificates
+      resources:
+        - configmaps
+      verbs:
+        - get
     - apiGroups:
         - ""
       resources:
