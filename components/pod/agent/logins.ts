@@ -23,9 +23,9 @@ const FOLLOW_SECONDS = 5;
 /** The time limit of a login, in seconds. */
 export const ATTEMPT_SECONDS = 10;
 /** How long a login must fail before it is reported, in seconds. A handover or a pause of the pooler is shorter. */
-export const FAILING_SECONDS = 20;
+const FAILING_SECONDS = 20;
 /** The same for a password that the primary refuses. In a rotation, the kubelet may take two minutes to mount the new one. */
-export const MOUNT_SECONDS = 180;
+const MOUNT_SECONDS = 180;
 
 export class Logins {
     private failures: readonly (FailedLogin & { readonly since: number })[] = [];

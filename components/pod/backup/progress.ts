@@ -9,7 +9,7 @@ import { FOLDERS } from "./task";
 import { formatDuration, SECOND, type Time } from "./time";
 
 /** The longest time without a line, in seconds. */
-export const PROGRESS_SECONDS = 20;
+const PROGRESS_SECONDS = 20;
 
 interface Step {
     readonly line: string;
