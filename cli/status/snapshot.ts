@@ -33,7 +33,7 @@ export interface Snapshot extends Cluster {
 }
 
 export interface Scope {
-    /** Whether to read what only a judgement needs: the namespace, the logs of jobs, and the names of Secrets, whose listing audit logs flag. */
+    /** Whether to read what only a judgement needs: the namespace, the logs of jobs, and the metadata of Secrets, whose listing audit logs flag. */
     readonly toJudge?: boolean;
 }
 

@@ -3,7 +3,7 @@
 
 import { messageOf } from "../pod/log";
 import { newsOf, type Standings, standingsIn, whyNotStop, WORK_SECONDS } from "../pod/stops";
-import { type Clock, SYSTEM_CLOCK, waitFor } from "../pod/wait";
+import { SYSTEM_CLOCK, waitFor } from "../pod/wait";
 import type { Connection } from "./connection";
 
 /** Time between two reads of the reports, in seconds. */
@@ -34,7 +34,7 @@ export interface Restart {
 /** Resolves to `undefined` when the member may be restarted, and otherwise, after the longest wait, to the reason why it may not. */
 export async function waitForRestart(
     { member, ignored, read, tell }: Restart,
-    clock: Clock = SYSTEM_CLOCK,
+    clock = SYSTEM_CLOCK,
 ): Promise<string | undefined> {
     let why: string | undefined;
     await waitFor({ seconds: WORK_SECONDS, every: INTERVAL, clock }, async () => {

@@ -27,7 +27,8 @@ export async function longestGap(write: () => Promise<unknown>, work: () => Prom
     let [last, longest, endedAt] = [SYSTEM_CLOCK.now(), 0, Infinity];
     const working = work().finally(() => (endedAt = SYSTEM_CLOCK.now()));
     working.catch(() => undefined);
-    for (let began = last; began < endedAt || last < began; await setTimeout(100)) {
+    for (let began = last; began < endedAt || last < began;) {
+        await setTimeout(100);
         began = SYSTEM_CLOCK.now();
         if (!(await write().then(Boolean, () => false))) continue;
         longest = Math.max(longest, SYSTEM_CLOCK.now() - last);

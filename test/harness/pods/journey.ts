@@ -50,6 +50,9 @@ export interface Route<S extends Subject> {
     readonly place?: Place;
 }
 
+/** With the default time limit, a job that is stuck would delay the report of its step by half an hour. */
+const DEFAULTS: Config = { replicas: 3, membershipTimeout: 420 };
+
 const NO_FEATURES: Features = { config: {}, images: [] };
 
 /** The cluster of a journey, with its writer. */
@@ -77,7 +80,7 @@ export class Journey<S extends Subject = Subject> extends Trial {
                 cluster,
                 container,
                 images: [engine, ...features.images],
-                config: { replicas: 3, engine, image, ...config, ...features.config },
+                config: { ...DEFAULTS, engine, image, ...config, ...features.config },
             },
             place,
         );

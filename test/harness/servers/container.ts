@@ -81,7 +81,7 @@ export async function startContainer(plan: ContainerPlan): Promise<Container> {
         "unshare",
     ];
     const child = execa(
-        program!,
+        program,
         [...words, "--mount", "--pid", "--kill-child", "sh", "-c", script],
         {
             all: true,

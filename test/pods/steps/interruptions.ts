@@ -12,7 +12,7 @@ import { sleep } from "../../harness/pods/workload.js";
 
 /** A change that runs the membership job, and does nothing else. */
 export const anotherJob = ({ config }: { config: Config }): Config => ({
-    membershipTimeout: config["membershipTimeout"] === 900 ? 901 : 900,
+    membershipTimeout: config["membershipTimeout"] === 420 ? 421 : 420,
 });
 
 export const killedUpdate: Step = {

@@ -212,8 +212,8 @@ describe("while the application holds every connection,", () => {
 
     test("the archive's client logs in", async () => {
         const run = async (command: string[], { input }: { input: string }) =>
-            server.execute(command, input).catch((error: Error) => {
-                throw new CommandError(error.message, 2, "", error.message);
+            server.execute(command, input).catch((error: unknown) => {
+                throw new CommandError(String(error), 2, "", String(error));
             });
         const as = `host=${cluster.address} dbname=postgres user=replication password=${cluster.password("replication")}`;
         setTimeout(await crowd(), 2000);

@@ -59,10 +59,19 @@ const BROKEN: [string, "network"][] = [["orders", "network"]];
 
 test.each<[string, (scene: Scene) => unknown, string[]?]>([
     ["one member gets through", (s) => failing(s, BROKEN, [s.of(A), s.of(B)])],
-    ["a new primary has not tried yet", (s) => [failing(s, BROKEN), (s.of(A).report = {})]],
+    [
+        "a new primary has not tried yet",
+        (s) => {
+            failing(s, BROKEN);
+            s.of(A).report = {};
+        },
+    ],
     [
         "the only member does not reach itself",
-        (s) => [failing(s, BROKEN), s.of(A).observes({ quorum: 1 })],
+        (s) => {
+            failing(s, BROKEN);
+            s.of(A).observes({ quorum: 1 });
+        },
         [A],
     ],
     [

@@ -121,17 +121,41 @@ describe("an update", () => {
     });
 
     test.each<[string, (scene: Scene) => unknown]>([
-        ["has just begun", (s) => [restartsNone(s), began(s, 60)]],
-        ["runs a job", (s) => [began(s, 900), (s.more.jobs = [job("users", 800, { active: 1 })])]],
+        [
+            "has just begun",
+            (s) => {
+                restartsNone(s);
+                began(s, 60);
+            },
+        ],
+        [
+            "runs a job",
+            (s) => {
+                began(s, 900);
+                s.more.jobs = [job("users", 800, { active: 1 })];
+            },
+        ],
         [
             "has just ended a job",
-            (s) => [began(s, 900), (s.more.jobs = [job("users", 800, { completionTime: ago(9) })])],
+            (s) => {
+                began(s, 900);
+                s.more.jobs = [job("users", 800, { completionTime: ago(9) })];
+            },
         ],
         [
             "is between two members",
-            (s) => [(s.of(A).podHash = "previous"), s.of(B).has("Ready", "True", 20)],
+            (s) => {
+                s.of(A).podHash = "previous";
+                s.of(B).has("Ready", "True", 20);
+            },
         ],
-        ["waits for long work", (s) => [(s.of(A).podHash = "previous"), repeatsSchemaChange(s)]],
+        [
+            "waits for long work",
+            (s) => {
+                s.of(A).podHash = "previous";
+                repeatsSchemaChange(s);
+            },
+        ],
         [
             "has completed",
             (s) => {

@@ -86,7 +86,7 @@ describe("a member that is told to stop", () => {
     async function turnAfter(seconds: number) {
         const { scene, standing } = busyFor(seconds);
         const member = scene.member(A, {});
-        const abandonWork = vi.fn((_: number) => Promise.resolve());
+        const abandonWork = vi.fn<(seconds: number) => Promise<void>>(() => Promise.resolve());
         member.noteStopping();
         const takingPart = () => Promise.resolve([A, B, C]);
         const turn = await awaitTurn(member, { takingPart, standing, abandonWork });
@@ -176,7 +176,8 @@ describe("reports", () => {
         const round = reporter(member, observer, ...parts, { standing });
         scene.api.put("configmaps", "orders-reports", { data: {} });
         const whys: (string | undefined)[] = [];
-        for (let looks = 0; looks < 4; looks++, await scene.clock.sleep(3)) {
+        for (let looks = 0; looks < 4; looks++) {
+            if (looks > 0) await scene.clock.sleep(3);
             await round();
             const { data } = await scene.pod.home.get("configmaps", "orders-reports");
             whys.push(whyNotStop(standingsIn(data!, scene.pod.home.date().getTime())));

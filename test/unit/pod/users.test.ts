@@ -117,10 +117,9 @@ function compare(
 ) {
     const scene = new Scene({ members: [A, B] });
     const ready = { at: new Date().toISOString(), server: {} };
-    const data = Object.entries({ [A]: {}, [B]: {}, ...reports }).map(([member, report]) => [
-        member,
-        JSON.stringify({ ...ready, ...report }),
-    ]);
+    const data = Object.entries({ [A]: {}, [B]: {}, ...reports }).map(
+        ([member, report]) => [member, JSON.stringify({ ...ready, ...report })] as const,
+    );
     scene.api.put("configmaps", "orders-reports", { data: Object.fromEntries(data) });
     scene.api.put("secrets", "orders-users", {
         data: encoded(Object.fromEntries(users.map((name) => [name, "new"]))),

@@ -248,12 +248,12 @@ describe("a server that accepts no connection", () => {
         const { pod, clock } = cluster.scene;
         const answer = cluster.sql;
         cluster.servers[B] = { is: "waiting", says: { state } };
-        if (!leads) delete cluster.servers[A];
+        if (!leads) Reflect.deleteProperty(cluster.servers, A);
         cluster.sql = (statement) => {
             if (statement.to === "socket") throw new Error("the database system is starting up");
             return answer(statement);
         };
-        vi.spyOn(pod, "tools").mockResolvedValue(toolsThat(() => processes(clock.now())) as never);
+        vi.spyOn(pod, "tools").mockResolvedValue(toolsThat(() => processes(clock.now())));
         await run(seconds);
         return cluster.events.filter((event) => event.includes("/reinitialize")).length;
     }

@@ -63,7 +63,9 @@ test("real files are measured without their links, and their packing is counted"
     let last: number[] = [];
     await LOCAL_FILES.pack(
         scene.folder("disk"),
-        async (packed) => void (await Array.fromAsync(packed)),
+        async (packed) => {
+            await Array.fromAsync(packed);
+        },
         (...progress) => (last = progress),
     );
     expect(last.map((bytes) => Math.round(bytes / MIB))).toEqual([1, 1]);

@@ -30,7 +30,7 @@ export async function followPasswords(pod: Pod, file: string, network: Network):
     const log = new RoundLog(pod.log);
     /** Port -> the list that its process has read. */
     const loaded = new Map<number, string>();
-    for (; ; log.endRound()) {
+    for (;;) {
         for (const follow of [followOwn, followUsers]) {
             await follow(pod, file, network).catch((error: unknown) =>
                 log.say(`the passwords stay as they are: ${messageOf(error)}`),
@@ -46,6 +46,7 @@ export async function followPasswords(pod: Pod, file: string, network: Network):
             );
         }
         await pod.clock.sleep(ROUND_SECONDS);
+        log.endRound();
     }
 }
 
