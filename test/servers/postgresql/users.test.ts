@@ -159,6 +159,10 @@ testUsers(POSTGRESQL, (scene) => {
         expect(await scene.compare()).toContain("done: compared");
         await admin(invalid);
         expect(await scene.compare()).toContain("done: compared");
+        // A restore has no upgrade in its record, but may have the mark in its data.
+        await scene.server.run("CREATE SCHEMA quorum_upgrade", "postgres");
+        expect(await scene.compare()).toContain("are invalid after the upgrade");
+        await scene.server.run("DROP SCHEMA quorum_upgrade", "postgres");
         await admin("REINDEX INDEX later_pkey");
     });
 

@@ -137,8 +137,7 @@ async function finish(job: MajorUpgradeJob, members: Members): Promise<void> {
     if (upgrade?.step === "done" && upgrade.notes.length > 0) {
         const all = upgrade.notes.map((note, at) => `(${at + 1}) ${note}`).join(". ");
         throw new Refused(
-            `the database runs PostgreSQL ${major}, but the upgrade is not complete: ${all}. No query uses an index that was not rebuilt. ` +
-                "Remove the causes, and run pulumi up again.",
+            `the database runs PostgreSQL ${major}, but the upgrade is not complete: ${all}. Remove the causes, and run pulumi up again.`,
         );
     }
     job.log("done: no statistics, extensions or indexes wait for an update");

@@ -8,12 +8,11 @@ import { Members, superuserLogin } from "../members";
 import { type Network, withSession } from "../network";
 import type { UserSettings, UsersPart } from "../plans";
 import { Pooler } from "../pooler";
+import { MARK } from "../upgrade/afterwards";
+import { DATABASES } from "../upgrade/databases";
 import { UNTAKEN } from "./settings";
 
 const LOST_SLOTS = `SELECT slot_name AS name FROM pg_replication_slots WHERE invalidation_reason IS NOT NULL AND slot_name = ANY ($1)`;
-
-const DATABASES =
-    "SELECT datname AS name FROM pg_database WHERE datallowconn AND datconnlimit <> -2";
 
 /** An index is also invalid while it is being built, and one of a partitioned table until each partition has its own. */
 const INVALID_INDEXES = `SELECT indexrelid::regclass::text AS name FROM pg_index JOIN pg_class c ON c.oid = indexrelid
@@ -40,10 +39,12 @@ export function resultVerbs(job: ResultJob<UserSettings>, network: Network): Res
         );
     };
 
-    /** Once for each major upgrade. Later, an owner's own failed CREATE INDEX CONCURRENTLY must not fail every update. */
+    /** Once for each major upgrade, and while the data has the mark of one, as after a restore. Later, an owner's own failed CREATE INDEX CONCURRENTLY must not fail every update. */
     const invalidIndexes = async () => {
         const { upgrade, comparedUpgrade } = job.record;
-        if (!upgrade || upgrade.step === "failed" || upgrade.attempt === comparedUpgrade) return [];
+        const isDue = upgrade && upgrade.step !== "failed" && upgrade.attempt !== comparedUpgrade;
+        if (!isDue && (await namesAt(pod.serviceHost(), "postgres", MARK.find)).length === 0)
+            return [];
         const sentences: string[] = [];
         for (const database of await namesAt(pod.serviceHost(), "postgres", DATABASES)) {
             const names = await namesAt(pod.serviceHost(), database, INVALID_INDEXES);
@@ -52,7 +53,8 @@ export function resultVerbs(job: ResultJob<UserSettings>, network: Network): Res
                 `These indexes in database ${JSON.stringify(database)} are invalid after the upgrade: ${listOf(names)}. Run REINDEX INDEX or DROP INDEX for each, with quorum sql --admin`,
             );
         }
-        if (sentences.length === 0) await job.changeRecord({ comparedUpgrade: upgrade.attempt });
+        if (isDue && sentences.length === 0)
+            await job.changeRecord({ comparedUpgrade: upgrade.attempt });
         return sentences;
     };
 

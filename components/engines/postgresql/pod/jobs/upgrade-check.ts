@@ -12,7 +12,7 @@ import type { Network } from "../network";
 import type { UpgradeCheckPart } from "../plans";
 import { namesOf } from "../session";
 import { standingAt } from "../standing";
-import { type AskNames, DATABASES } from "../upgrade/afterwards";
+import { type AskNames, DATABASES } from "../upgrade/databases";
 import { LIBRARIES, missingLibraries, PROGRAM_SECONDS } from "../upgrade/libraries";
 import { refuseObstacles } from "../upgrade/obstacles";
 import type { View } from "../view";

@@ -9,8 +9,6 @@ import { findStale, type Hidden, hide, rebuildingRest, reopen } from "./indexes"
 import { OwnersCode } from "./owners";
 import { commandOf } from "./pg-upgrade";
 
-export { type AskNames, DATABASES };
-
 /**
  * An empty schema in the database `postgres` says that these steps are still to do, and its comment says what is hidden. It is part of the
  * data, so it also reaches a cluster that is restored or adopted before they are done.
@@ -22,6 +20,9 @@ export const MARK = {
 
 export const marking = (hidden: Hidden): string =>
     `CREATE SCHEMA IF NOT EXISTS quorum_upgrade; COMMENT ON SCHEMA quorum_upgrade IS ${quoteString(JSON.stringify(hidden))}`;
+
+/** The last note of an upgrade that has left failures and no mark. To search for stale indexes again would close databases to their clients. */
+export const WITHOUT_MARK = `Quorum cannot repeat these steps. Do them by hand, and then confirm that in the database postgres: ${marking({ indexes: [], closed: [] })}`;
 
 /** Makes upgraded data safe for clients, and marks it. It changes only the catalogue. */
 export async function hideStale(ask: AskNames): Promise<Hidden> {

@@ -5,9 +5,9 @@ import { existsSync, renameSync } from "node:fs";
 import { podOf } from "../../../../../plan/names";
 import { isConflict } from "../../../../../pod/kubernetes";
 import { messageOf, Refused } from "../../../../../pod/log";
-import type { ClusterRecord, MajorUpgrade } from "../../../../../pod/record";
+import { type ClusterRecord, type MajorUpgrade, union } from "../../../../../pod/record";
 import { NO_LAST_LEADER } from "../../dcs";
-import { finishUpgrade, MARK } from "../../upgrade/afterwards";
+import { finishUpgrade, MARK, WITHOUT_MARK } from "../../upgrade/afterwards";
 import { failed, isUndecided } from "../../upgrade/steps";
 import type { Context } from "../context";
 import type { Term } from "../write-address";
@@ -157,13 +157,15 @@ export class Upgrades {
             await report({ isClosed: false });
             if (upgrade?.isClosed) await pooler.resume("writes");
         };
-        // Without the mark, another try has nothing to do. The first one has: with `durability: async`, this member may lack that write.
-        const isDue = isMarked || (upgrade?.step === "committed" && upgrade.notes.length === 0);
+        // The first try needs no mark: with `durability: async`, this member may lack that write.
+        if (!isMarked && upgrade?.notes.length) {
+            await report({ step: "done", notes: union(upgrade.notes, [WITHOUT_MARK]) });
+            return;
+        }
+        if (!isMarked && upgrade?.step !== "committed") return;
         const on = { major: data.major, sockets: member.plan.own.sockets, onOpen };
         const owners = upgrade?.owners ?? [];
-        const notes = isDue
-            ? await finishUpgrade(await member.pod.tools(), ask, { ...on, owners })
-            : [];
+        const notes = await finishUpgrade(await member.pod.tools(), ask, { ...on, owners });
         for (const note of notes) member.log(`after the upgrade: ${note}`);
         await report({ step: "done", notes });
         if (notes.length === 0) await ask("postgres", MARK.drop);
