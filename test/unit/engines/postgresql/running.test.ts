@@ -234,11 +234,24 @@ test("the leader resumes a pooler that was left paused, but not during a handove
     expect(cluster.events).toContain("6433 RESUME app");
 });
 
+test("a leader keeps the failures of an upgrade that has left no mark, and says how they end", async () => {
+    const upgrade = {
+        ...{ attempt: "1", from: "7", major: "18", primary: A, ready: [], beats: {} },
+        step: "committed",
+        notes: ["REINDEX has failed"],
+    } as const;
+    const { cluster, run } = beside(A, { upgrade });
+    await run(20);
+    expect(cluster.scene.api.record.upgrade).toMatchObject({
+        step: "done",
+        notes: ["REINDEX has failed", expect.stringContaining("CREATE SCHEMA")],
+    });
+});
+
 describe("a server that accepts no connection", () => {
     const WAITS = "S postgres: orders: startup recovering 00000001000000000000007D";
 
-    /** Resolves to the number of copies within so many seconds. */
-    async function copies(
+    async function watched(
         state: string,
         processes: (now: number) => string,
         seconds: number,
@@ -255,8 +268,12 @@ describe("a server that accepts no connection", () => {
         };
         vi.spyOn(pod, "tools").mockResolvedValue(toolsThat(() => processes(clock.now())));
         await run(seconds);
-        return cluster.events.filter((event) => event.includes("/reinitialize")).length;
+        return cluster;
     }
+
+    /** Resolves to the number of copies within so many seconds. */
+    const copies = async (...course: Parameters<typeof watched>) =>
+        (await watched(...course)).events.filter((event) => event.includes("/reinitialize")).length;
 
     test("is copied again when it has waited for WAL for a minute", async () => {
         expect(await copies("starting", () => WAITS, 59)).toBe(0);
@@ -266,6 +283,12 @@ describe("a server that accepts no connection", () => {
     test("is copied again, but only once, when it has failed to start for five minutes", async () => {
         expect(await copies("start failed", () => "S patroni", 290)).toBe(0);
         expect(await copies("start failed", () => "S patroni", 1000)).toBe(1);
+    });
+
+    test("lets others be copied when its own copy has not helped", async () => {
+        const copying = async (seconds: number) =>
+            (await watched("start failed", () => "S patroni", seconds)).scene.api.record.copying;
+        expect([await copying(340), await copying(420)]).toEqual([B, ""]);
     });
 
     test.each<[string, string, (now: number) => string]>([

@@ -83,6 +83,8 @@ export class StartWatch {
     private lookedAt = -Infinity;
     private waiting: { readonly title: string; readonly since: number } | undefined;
     private failingSince: number | undefined;
+    /** A failure may have another cause than the data, so it is answered by one copy only. */
+    private wasCopied = false;
 
     public constructor(private readonly context: Context) {}
 
@@ -92,7 +94,10 @@ export class StartWatch {
         if (now < this.lookedAt + LOOK_SECONDS) return;
         const { waiting, failingSince } = this;
         [this.lookedAt, this.waiting, this.failingSince] = [now, undefined, undefined];
-        if ((await server.isInRecovery().catch(() => undefined)) !== undefined) return;
+        if ((await server.isInRecovery().catch(() => undefined)) !== undefined) {
+            this.wasCopied = false;
+            return;
+        }
         const view = await members.view(record);
         const [leader, state = ""] = [view.leader, view.statusOf(member.name)?.state];
         if (leader === undefined || leader === member.name) return;
@@ -105,13 +110,20 @@ export class StartWatch {
         if (title !== "no recovery")
             this.waiting = title === waiting?.title ? waiting : { title, since: now };
         const why = this.whyCopy(record, now, hasFailed);
-        if (why === undefined || !(await takesReplicas(this.context, leader))) return;
+        if (why === undefined) return this.endCopy(record, now);
+        if (!(await takesReplicas(this.context, leader))) return;
         if (await copyAgain(this.context, record, why))
-            this.waiting = this.failingSince = undefined;
+            [this.waiting, this.failingSince, this.wasCopied] = [undefined, undefined, true];
     }
 
-    /** A failure may have another cause than the data, so it is answered by one copy only. The record has it until the member streams. */
-    private whyCopy({ copying, full }: ClusterRecord, now: number, hasFailed: boolean) {
+    /** A member that fails again after its copy never streams, and must not keep the others from theirs. */
+    private async endCopy(record: ClusterRecord, now: number): Promise<void> {
+        const { member } = this.context;
+        if (record.copying === member.name && now - (this.failingSince ?? now) >= STUCK_SECONDS)
+            await member.writeRecord(record, { copying: "" });
+    }
+
+    private whyCopy({ full }: ClusterRecord, now: number, hasFailed: boolean) {
         const { name } = this.context.member;
         const secondsSince = (time = now) => Math.round(now - time);
         const [waited, failed] = [
@@ -121,7 +133,7 @@ export class StartWatch {
         if (full.includes(name)) return undefined;
         if (waited >= STUCK_SECONDS)
             return `has waited for WAL for ${waited} s, and cannot open without it`;
-        return hasFailed && failed >= FAILING_SECONDS && copying !== name
+        return hasFailed && failed >= FAILING_SECONDS && !this.wasCopied
             ? `has failed to start for ${failed} s`
             : undefined;
     }
