@@ -226,6 +226,11 @@ describe("a newcomer", () => {
         ]);
     });
 
+    test("is copied once passwords were rotated", () => {
+        const steps = decide({ record: { ...record, rotate: "3" }, own: EMPTY });
+        expect(done(steps)).toEqual([SEEDING, "copy c"]);
+    });
+
     test("is copied from a replica if the primary's logs are incomplete", () => {
         expect(done(decide({ record, own: EMPTY, b: { ...PRIMARY, purged } }))).toEqual([
             SEEDING,

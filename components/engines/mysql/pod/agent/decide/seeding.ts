@@ -98,9 +98,10 @@ function donorOf(seen: Seen, survey: Survey, { isDonor }: Sources): string {
     return [...donors.slice(next), ...donors].find((name) => !isBusy(name)) ?? donors[0]!;
 }
 
-/** Whether the server is new, and the cluster is young. */
+/** Whether the server is new, and the cluster is young. The log may have earlier passwords of Quorum's accounts, and lacks the present ones. */
 const canReplicateAll = (seen: Seen, own: Server, source: Server): boolean =>
     own.cluster === "" &&
+    seen.record.rotate === "" &&
     own.executed.size === 0 &&
     (seen.marker.is === "none" || isSeeded(seen)) &&
     source.purged.size === 0 &&
