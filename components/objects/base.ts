@@ -1,6 +1,7 @@
 // The base objects of a database cluster: everything that its members and jobs need before they start.
 
 import type * as pulumi from "@pulumi/pulumi";
+import { allowedBy } from "../specification/allowances";
 import { majorOf } from "../specification/series";
 import { updateIn } from "../plan/description";
 import { certifiedOutside } from "../plan/outside";
@@ -77,6 +78,7 @@ function newestOf(cluster: Cluster, { input, hasAdmissionPolicy, running }: Base
         pods: files.roles,
         ...(engine.majorUpgrade && { wantedMajor: `${majorOf(spec.version)}` }),
         first: facts.first.name,
+        mayBeBusy: allowedBy("membersAway", spec.allowChanges),
         hasPolicy: hasAdmissionPolicy,
         // Until the first update has completed, only the record stores which zones were chosen.
         ...(input.zones === undefined && { zones: spec.zones, spread: spec.spread }),

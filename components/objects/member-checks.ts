@@ -10,7 +10,7 @@ import { asKnown } from "../specification/late";
 import { Refusal } from "../specification/refusal";
 import { objectNames, ownerIn } from "../plan/names";
 import { PLAN_ANNOTATION } from "../pod/plans";
-import { refusalOfRestart } from "../pod/stops";
+import { refusalOfStop } from "../pod/stops";
 import { rerunJob } from "../running/rerun";
 import { POD_ANNOTATION } from "../plan/description";
 import type { Running } from "../running/running";
@@ -89,15 +89,18 @@ export function memberHooks(
 async function awaitRestart({ spec, facts, connection }: Cluster, member: string): Promise<void> {
     if (!connection || pulumi.runtime.isDryRun()) return;
     const reports = { namespace: spec.namespace, name: objectNames(spec).reports };
+    const mayBeBusy = allowedBy("membersAway", spec.allowChanges);
     const why = await waitForRestart({
         member,
-        ignored: allowedBy("membersAway", spec.allowChanges),
+        mayBeBusy,
         read: () => readStandings(connection, reports),
         tell: (line) => pulumi.log.info(line),
     });
     if (why === undefined) return;
     const members = facts.members.map(({ name }) => name);
-    throw new Refusal(refusalOfRestart(`${spec.name}: ${member} was not restarted`, why, members));
+    throw new Refusal(
+        refusalOfStop(`${spec.name}: ${member} was not restarted`, why, members, mayBeBusy),
+    );
 }
 
 /** The hooks of the record of a completed update. The next update trusts it, so no member may have been left out. */

@@ -19,7 +19,14 @@ export interface Newest
     extends
         Pick<
             ClusterRecord,
-            "plan" | "pods" | "first" | "hasPolicy" | "rotate" | "users" | "userPasswords"
+            | "plan"
+            | "pods"
+            | "first"
+            | "mayBeBusy"
+            | "hasPolicy"
+            | "rotate"
+            | "users"
+            | "userPasswords"
         >,
         Partial<Pick<ClusterRecord, "zones" | "spread" | "wantedMajor">> {
     /** `undefined` if the certificates contain no name or address outside of Kubernetes. */

@@ -116,6 +116,8 @@ const PLANNED = {
     pods: text("pods"),
     /** The member that the newest update restarts first. */
     first: text("first"),
+    /** The members whose long work delays no job of the newest update. In a job's plan, they would run that job again. */
+    mayBeBusy: list("may-be-busy"),
     /** There is an admission policy. */
     hasPolicy: flag("policy"),
     /** Changes with each update that must run the membership job to repair the cluster. */

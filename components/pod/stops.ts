@@ -18,6 +18,10 @@ export interface PlannedStop {
     readonly member?: string;
     /** The member that is to lead next. Default: any replica. */
     readonly successor?: string;
+    /** The member whose restart comes next. If it is down, only its own work counts: other work may wait for its repair. Default: none. */
+    readonly restarted?: string;
+    /** The members whose work and lag do not count (quorum:allowChanges). Default: none. */
+    readonly mayBeBusy?: readonly string[];
 }
 
 /** How long an update waits for long work before it refuses, in seconds. */
@@ -47,15 +51,20 @@ export const givesCopy = (standing: Standing | undefined): boolean =>
     standing?.work.some(({ kind }) => kind === "gives a copy") ?? false;
 
 /** Why the stop must wait, as a clause that names members; `undefined` if it may begin. */
-export function whyNotStop(standings: Standings, stop: PlannedStop = {}): string | undefined {
+export function whyNotStop(all: Standings, stop: PlannedStop = {}): string | undefined {
+    const { restarted, mayBeBusy = [] } = stop;
+    const isRepair = restarted !== undefined && all.get(restarted)?.role === undefined;
+    const counts = (name: string) => !mayBeBusy.includes(name) && (!isRepair || name === restarted);
+    const standings = new Map([...all].filter(([name]) => counts(name)));
     const work = [...standings].flatMap(([name, { work }]) =>
         work.map((each) => `${name} ${describeWork(each)}`),
     );
     return work.length > 0 ? work.join("; ") : whyNoSuccessor(standings, stop);
 }
 
-function whyNoSuccessor(standings: Standings, { member, successor }: PlannedStop) {
+function whyNoSuccessor(standings: Standings, { member, successor, mayBeBusy }: PlannedStop) {
     if (successor !== undefined) {
+        if (mayBeBusy?.includes(successor)) return undefined;
         const next = standings.get(successor);
         if (next?.role === undefined) return `${successor} does not take part`;
         return next.delay && `${successor} ${next.delay}`;
@@ -69,20 +78,36 @@ function whyNoSuccessor(standings: Standings, { member, successor }: PlannedStop
     return `writes would wait for the next primary: ${delayed.map(([name, { delay }]) => `${name} ${delay!}`).join("; ")}`;
 }
 
-/** The refusal of an update that would restart members. `outcome` is a clause: "no member was restarted". */
-export function refusalOfRestart(outcome: string, why: string, members: readonly string[]): string {
-    const named = members.filter((member) => why.includes(`${member} `));
+/**
+ * The refusal of an update that would stop members.
+ *
+ * @param outcome a clause: "no member was restarted".
+ * @param allowed the members that quorum:allowChanges names already.
+ */
+export function refusalOfStop(
+    outcome: string,
+    why: string,
+    members: readonly string[],
+    allowed: readonly string[],
+): string {
+    const named = members.filter(
+        (member) => allowed.includes(member) || why.includes(`${member} `),
+    );
     return (
         `${outcome}, because ${why}. Run pulumi up again when that has ended: quorum status shows it. ` +
         `To go on all the same, which may stop writes for long: quorum:allowChanges ["membersAway:${named.join(",")}"]`
     );
 }
 
-/** The standings in the ConfigMap with the reports, without those that are out of date. `now` is in milliseconds since 1970. */
+/**
+ * The standings in the ConfigMap with the reports, without those that are out of date. A primary that reports none still needs a successor.
+ *
+ * @param now in milliseconds since 1970.
+ */
 export function standingsIn(reports: Readonly<Record<string, string>>, now: number): Standings {
     const entries = Object.entries(reports).flatMap(([member, json]) => {
         try {
-            const { at, standing } = JSON.parse(json) as Report;
+            const { at, server, standing = withoutWork(server) } = JSON.parse(json) as Report;
             const isCurrent = now - Date.parse(at) <= STALE_SECONDS * 1000;
             return isCurrent && standing ? [[member, checked(standing)] as const] : [];
         } catch {
@@ -91,6 +116,11 @@ export function standingsIn(reports: Readonly<Record<string, string>>, now: numb
     });
     return new Map(entries);
 }
+
+const withoutWork = (server: Report["server"]): Standing | undefined =>
+    server?.role === "primary" || server?.role === "replica"
+        ? { role: server.role, work: [] }
+        : undefined;
 
 /** Every member may write every report, so its texts get no control characters into a terminal. */
 function checked({ role, work, delay, mayBeChosen }: Standing): Standing {

@@ -26,24 +26,21 @@ export async function readStandings(
 export interface Restart {
     readonly member: string;
     /** The members whose state does not matter (quorum:allowChanges). */
-    readonly ignored: readonly string[];
+    readonly mayBeBusy: readonly string[];
     readonly read: () => Promise<Standings>;
     readonly tell: (line: string) => Promise<unknown>;
 }
 
 /** Resolves to `undefined` when the member may be restarted, and otherwise, after the longest wait, to the reason why it may not. */
 export async function waitForRestart(
-    { member, ignored, read, tell }: Restart,
+    { member, mayBeBusy, read, tell }: Restart,
     clock = SYSTEM_CLOCK,
 ): Promise<string | undefined> {
     let why: string | undefined;
     await waitFor({ seconds: WORK_SECONDS, every: INTERVAL, clock }, async () => {
         const before = why;
         why = await read().then(
-            (all) =>
-                whyNotStop(new Map([...all].filter(([name]) => !ignored.includes(name))), {
-                    member,
-                }),
+            (all) => whyNotStop(all, { member, restarted: member, mayBeBusy }),
             (error: unknown) => `the members' reports cannot be read: ${messageOf(error)}`,
         );
         if (why && newsOf(why) !== newsOf(before ?? ""))

@@ -1,11 +1,11 @@
 // How a job waits for the check of every planned stop (../stops.ts).
 
 import { Refused } from "../log";
-import { without } from "../record";
 import {
     type AskStanding,
     CLEAR_SECONDS,
     type PlannedStop,
+    refusalOfStop,
     standingsOf,
     whyNotStop,
     WORK_SECONDS,
@@ -13,34 +13,7 @@ import {
 import type { Job } from "./job";
 
 /**
- * Resolves to `undefined` when the stop may begin, and otherwise, after the longest wait, to the reason why it may not.
- *
- * @param ignored members that are not asked.
- */
-export async function waitForStop(
-    job: Job,
-    ask: AskStanding,
-    stop: PlannedStop,
-    ignored: readonly string[] = [],
-): Promise<string | undefined> {
-    let [why, clearAt] = ["", -Infinity];
-    const mayStop = await job.waitUpTo(
-        WORK_SECONDS,
-        () => why,
-        async () => {
-            const standings = await standingsOf(without(job.record.members, ...ignored), ask);
-            const now = whyNotStop(standings, stop);
-            if (now !== undefined) [why, clearAt] = [now, job.age + CLEAR_SECONDS];
-            return job.age >= clearAt;
-        },
-    );
-    // The next waits of the job get their whole time.
-    if (why !== "") job.movesOn();
-    return mayStop ? undefined : why;
-}
-
-/**
- * Resolves when the stop may begin.
+ * Resolves when the stop may begin. The work of members that quorum:allowChanges names does not count.
  *
  * @param outcome what holds otherwise, as a clause: "leadership stays with orders-a-0".
  * @throws Refused with the work that is under way.
@@ -51,9 +24,19 @@ export async function awaitStop(
     stop: PlannedStop,
     outcome: string,
 ): Promise<void> {
-    const why = await waitForStop(job, ask, stop);
-    if (why === undefined) return;
-    throw new Refused(
-        `${outcome}, because ${why}. Run pulumi up again when that has ended: quorum status shows it.`,
+    let [why, clearAt] = ["", -Infinity];
+    const mayStop = await job.waitUpTo(
+        WORK_SECONDS,
+        () => why,
+        async () => {
+            const { members, mayBeBusy } = job.record;
+            const now = whyNotStop(await standingsOf(members, ask), { ...stop, mayBeBusy });
+            if (now !== undefined) [why, clearAt] = [now, job.age + CLEAR_SECONDS];
+            return job.age >= clearAt;
+        },
     );
+    const { members, mayBeBusy } = job.record;
+    if (!mayStop) throw new Refused(refusalOfStop(outcome, why, members, mayBeBusy));
+    // The next waits of the job get their whole time.
+    if (why !== "") job.movesOn();
 }

@@ -1,10 +1,10 @@
 // The check before members are restarted, for an upgrade or any other change. When it refuses, no member was touched.
 
 import { messageOf, Refused } from "../log";
-import { isFormed, without } from "../record";
-import { type AskStanding, refusalOfRestart } from "../stops";
+import { isFormed, union, without } from "../record";
+import type { AskStanding } from "../stops";
 import { allowance, isAllowed, unlessRefused } from "./job";
-import { waitForStop } from "./stops";
+import { awaitStop } from "./stops";
 import type { UpgradeCheckJob, UpgradeCheckVerbs } from "./verbs";
 
 /** How long the check waits for members, in seconds. An election, a start and a rejoin take less. A copy may take hours, and is not waited for. */
@@ -45,9 +45,8 @@ export async function awaitMembers(
     standing?: AskStanding,
 ): Promise<void> {
     const patience = Math.max(0, PATIENCE_SECONDS - job.age);
-    const work = standing && (await waitForStop(job, standing, {}, job.plan.mayBeAway));
-    if (work)
-        throw new Refused(refusalOfRestart("no member was restarted", work, job.record.members));
+    if (standing)
+        await awaitStop(job, standing, { restarted: job.record.first }, "no member was restarted");
     const others = without(job.record.members, job.record.first);
     const ask = (member: string) =>
         whyAway(member).catch((error: unknown) => {
@@ -71,7 +70,7 @@ export async function awaitMembers(
     if (!mayGoOn) {
         throw new Refused(
             `members would be restarted while others are away: ${described()}. No member was touched. ` +
-                `Repair them first; or, if this update repairs them, allow it: ${allowance("membersAway", ...away.keys())}`,
+                `Repair them first; or, if this update repairs them, allow it: ${allowance("membersAway", ...union(job.plan.mayBeAway, [...away.keys()]))}`,
         );
     }
     if (away.size > 0) job.log(`goes on without ${described()}, as quorum:allowChanges says`);

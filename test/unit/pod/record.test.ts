@@ -24,6 +24,7 @@ const STORED: {
     outside: ["outside", "*.db.test,192.0.2.1", "*.db.test,192.0.2.1"],
     pods: ["pods", "1e2d", "1e2d"],
     first: ["first", "a-0", "a-0"],
+    mayBeBusy: ["may-be-busy", "a-0,b-0", ["a-0", "b-0"]],
     hasPolicy: ["policy", "true", true],
     repairs: ["repairs", "4", "4"],
     zones: ["zones", "a,b", ["a", "b"]],

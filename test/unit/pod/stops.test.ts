@@ -56,6 +56,27 @@ test.each<[string, Standing | undefined, Standing | undefined, PlannedStop, stri
         `${WAITS}${B} is 9 s behind`,
     ],
     ["a replica, with all replicas behind", BEHIND, BEHIND, { member: B }, undefined],
+    [
+        "a member that is down, beside work on another one",
+        undefined,
+        ALTERS,
+        { restarted: B },
+        undefined,
+    ],
+    [
+        "a member that is down, with work of its own",
+        REPLICA,
+        { work: ALTERS.work },
+        { restarted: C },
+        WORK,
+    ],
+    [
+        "a primary, for a successor that may be busy",
+        REPLICA,
+        ALTERS,
+        { successor: C, mayBeBusy: [C] },
+        undefined,
+    ],
     ["the only member", undefined, undefined, { member: A }, undefined],
     [
         "a primary, for a successor that is behind",
@@ -76,8 +97,8 @@ test.each<[string, Standing | undefined, Standing | undefined, PlannedStop, stri
 });
 
 /** The third member repeats a schema change for so many seconds. */
-function busyFor(seconds: number) {
-    const scene = new Scene({ members: [A, B, C], first: B });
+function busyFor(seconds: number, mayBeBusy: string[] = []) {
+    const scene = new Scene({ members: [A, B, C], first: B, mayBeBusy });
     const now = () => all(REPLICA, scene.clock.now() < seconds ? ALTERS : REPLICA);
     return { scene, now, standing: (name: string) => Promise.resolve(now().get(name)!) };
 }
@@ -108,7 +129,7 @@ describe("a member that is told to stop", () => {
 
 describe("the check before restarts", () => {
     function check(seconds: number, mayBeAway: string[] = []) {
-        const { scene, standing } = busyFor(seconds);
+        const { scene, standing } = busyFor(seconds, mayBeAway);
         const job = scene.job({ timeout: 300, mayBeAway, own: {} });
         // The replica catches up only after its work.
         const whyAway = (name: string) =>
@@ -132,23 +153,24 @@ describe("the check before restarts", () => {
 });
 
 test("a job refuses a handover after ten minutes, and names the work", async () => {
-    const { scene, standing } = busyFor(Infinity);
+    const { scene, standing } = busyFor(Infinity, [A]);
     const job = scene.job({ timeout: 30 });
     await job.readRecord();
     const { output } = await scene.ending(
         awaitStop(job, standing, { successor: B }, "nothing has moved"),
     );
     expect(output).toContain(`REFUSED: nothing has moved, because ${WORK}.`);
+    expect(output).toContain(`["membersAway:${A},${C}"]`);
     expect(scene.clock.now()).toBe(600);
 });
 
 describe("the rolling update", () => {
-    async function restartAfter(seconds: number, ignored: string[] = [], failures = 0) {
+    async function restartAfter(seconds: number, mayBeBusy: string[] = [], failures = 0) {
         const { scene, now } = busyFor(seconds);
         const read = () =>
             failures-- > 0 ? Promise.reject(new Error("no answer")) : Promise.resolve(now());
         const tell = (line: string) => Promise.resolve(scene.lines.push(line));
-        const why = await waitForRestart({ member: A, ignored, read, tell }, scene.clock);
+        const why = await waitForRestart({ member: A, mayBeBusy, read, tell }, scene.clock);
         return [why, scene.clock.now(), ...scene.lines];
     }
 
@@ -185,7 +207,18 @@ describe("reports", () => {
         expect(whys).toEqual([WORK, WORK, WORK, undefined]);
     });
 
-    test("do not count if they are old, malformed or of an earlier release, and reach no terminal unchecked", () => {
+    test("of a primary that says nothing about its work still make it wait for a successor", () => {
+        const report = (values: object) => JSON.stringify({ at: new Date(0), ...values });
+        const reports = {
+            [A]: report({ server: { role: "primary" } }),
+            [B]: report({ standing: BEHIND }),
+        };
+        expect(whyNotStop(standingsIn(reports, 0), { member: A })).toBe(
+            `${WAITS}${B} is 9 s behind`,
+        );
+    });
+
+    test("do not count if they are old, malformed or empty, and reach no terminal unchecked", () => {
         const report = (seconds: number, standing?: unknown) =>
             JSON.stringify({ at: new Date(seconds * 1000), standing });
         const hostile = { work: [{ kind: "gives a copy", what: "a\u001b[2Jb", percent: "\n" }] };
