@@ -222,7 +222,7 @@ export const baseFromSecondary: Step = {
 const RESTORED: Readonly<Record<string, { settings?: Config; ask: string; answer: string }>> = {
     postgresql: { settings: { work_mem: "5MB" }, ask: "SHOW work_mem", answer: "5MB" },
     mysql: {
-        ask: "SELECT COUNT(*) FROM mysql.slave_master_info WHERE host LIKE '%.svc%' AND host NOT LIKE '%-copy%'",
+        ask: "SELECT COUNT(*) FROM performance_schema.replication_connection_configuration WHERE host LIKE '%.svc%' AND host NOT LIKE '%-copy%'",
         answer: "0",
     },
     mongodb: {
