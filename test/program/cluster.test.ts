@@ -332,6 +332,8 @@ const REACHED = `~  update kubernetes:core/v1:ConfigMap database-reached
        update data["specification.json"]
 `;
 
+const COMPLETED = `       update metadata.annotations["quorum.dev/completed"]\n`;
+
 describe("an update of a running cluster", () => {
     test("with nothing changed does nothing", async () => {
         expect(effectiveSteps(planBetween(first, await up({}, first)))).toEqual([]);
@@ -392,7 +394,7 @@ ${["b", "c", "a"]
     )
     .join("")}~  update kubernetes:batch/v1:CronJob database-client
        update spec.jobTemplate.spec.template.spec.containers[0].image
-${REACHED}`,
+${REACHED}${COMPLETED}`,
         );
         // The members are updated strictly one by one, in the order in which they were created.
         const order = orderOf(next, ({ type }) => type === STATEFUL_SET);

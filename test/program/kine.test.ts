@@ -83,7 +83,7 @@ describe.each(["mysql", "postgresql"] as const)("Kine on %s", (engine) => {
         ]);
         expect(namesOf(plan, "replace")).toEqual([]);
         expect(namesOf(plan, "delete")).toEqual([]);
-        expect(namesOf(plan, "create")).toHaveLength(15);
+        expect(namesOf(plan, "create")).toHaveLength(16);
     });
 });
 

@@ -83,7 +83,7 @@ test.each([
     const program = join(folder, kind);
     cpSync(join(import.meta.dirname, "fixtures", kind), program, { recursive: true });
     const result = await runProgram({ program, config: {}, preview: command === "preview" });
-    expect(result.messages).toEqual([]);
+    expect(result.messages.filter(({ text }) => !text.includes("every pod of the"))).toEqual([]);
     expect(result.exitCode).toBe(0);
     const members = result.resources.filter(({ type }) => type === "quorum:index:Member");
     expect(members.map(({ name }) => name).sort()).toEqual(

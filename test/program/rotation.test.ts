@@ -114,7 +114,7 @@ describe("another number of credentials.rotate", () => {
 
     test("is announced with its effect on connections, changes alone, and cannot be removed", async () => {
         expect(said(await change(ROTATED), "info").join()).toContain(
-            "every account of the cluster gets a new password; connections go on, and new ones need the new password within minutes.",
+            "every account of the cluster gets a new password; connections go on, and the old passwords end within two minutes",
         );
         const both = await change({ ...ROTATED, replicas: "5" });
         expect(said(both, "error").join()).toContain("credentials.rotate change at once");
