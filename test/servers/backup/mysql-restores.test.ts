@@ -71,6 +71,20 @@ test("the log is archived, and a base backup is taken, while applications hold e
     }
 });
 
+test("GRANT and REVOKE on objects of the default database are replayed", async () => {
+    await archived.member.run(
+        `CREATE USER reader; CREATE TABLE \`é\`\`s\` (id INT PRIMARY KEY); GRANT SELECT, INSERT ON \`é\`\`s\` TO reader;
+        revoke insert on table app . \`é\`\`s\` from reader; GRANT CREATE ON later TO reader; GRANT UPDATE (id) ON numbered TO reader;
+        CREATE DEFINER = app FUNCTION One() RETURNS INT DETERMINISTIC RETURN 1; GRANT EXECUTE ON FUNCTION ONE TO reader`,
+        "app",
+    );
+    await archived.catchUp();
+    const query = `SELECT CONCAT(table_priv, column_priv) FROM mysql.tables_priv WHERE user = 'reader' ORDER BY table_name;
+        SELECT proc_priv FROM mysql.procs_priv WHERE user = 'reader'`;
+    const { answer, output } = await archived.restore({}, query);
+    expect(answer, output).toBe("Create,Update,Select,Execute");
+});
+
 test("the applier replays what users may do, and refuses a statement that needs more unless the owners are trusted", async () => {
     await archived.member.run(
         `CREATE DATABASE billing; CREATE USER reports; GRANT SELECT ON billing.* TO reports; CREATE TABLE billing.t (id INT PRIMARY KEY);

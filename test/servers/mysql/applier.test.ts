@@ -3,7 +3,7 @@
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { AS_APPLIER, REFUSALS } from "../../../components/engines/mysql/pod/applier.js";
 import { errorNumber } from "../../../components/engines/mysql/pod/sql.js";
-import { mysql } from "../../../sandbox/images/mysql.js";
+import { mysql, PREVIOUS_MYSQL, previousMysql } from "../../../sandbox/images/mysql.js";
 import { inSoak } from "../../harness/depth.js";
 import { succeeded } from "../../harness/servers/container.js";
 import { until } from "../../harness/servers/waiting.js";
@@ -75,6 +75,11 @@ const PARTIAL = { settings: { partial_revokes: "ON" }, allowChanges: ["setting:p
 describe.each([
     ["9.7", mysql, {}],
     ...inSoak(["9.7 with partial_revokes", mysql, PARTIAL] as const),
+    ...inSoak([
+        "8.4 with partial_revokes",
+        previousMysql,
+        { ...PARTIAL, ...PREVIOUS_MYSQL },
+    ] as const),
 ] as const)("MySQL %s", (_, image, changes) => {
     const hasPatterns = !("settings" in changes);
     let members: Members;
@@ -146,6 +151,19 @@ describe.each([
 
     test("the administrator manages databases and accounts, and that is applied", async () => {
         succeeded(await members.primary.admin("--execute", OF_ADMINISTRATOR));
+        expect(await outcome()).toBe("applied");
+    });
+
+    test("GRANT and REVOKE after USE are applied for the objects that the replica had at its start", async () => {
+        const replica = members.replicas[0]!;
+        await replica.kill();
+        await replica.start();
+        const APPLIES = `SELECT service_state FROM performance_schema.replication_applier_status`;
+        await until("the applier", async () => (await replica.value(APPLIES)) === "ON");
+        await replica.agent!.kill();
+        const statements = `USE app; CREATE USER reader; GRANT ALL ON t TO reader WITH GRANT OPTION; REVOKE INSERT ON app.t FROM reader;
+            GRANT SELECT (n) ON v TO reader; GRANT ALL ON FUNCTION f TO reader; REVOKE EXECUTE ON FUNCTION f FROM reader`;
+        succeeded(await members.primary.admin("--execute", statements));
         expect(await outcome()).toBe("applied");
     });
 

@@ -158,6 +158,24 @@ describe.each(["group", "async"])("replication %s", (replication) => {
         },
     );
 
+    test("the administrator's GRANT and REVOKE after USE reach every replica without a copy", async () => {
+        const tables = ["one", "two", "three", "four"].map(
+            (name) =>
+                `CREATE TABLE ${name} (id INT PRIMARY KEY); GRANT SELECT ON ${name} TO reader;`,
+        );
+        const statements = `USE app; CREATE USER reader; ${tables.join(" ")} REVOKE SELECT ON app.two FROM reader; GRANT CREATE ON later TO reader;
+            GRANT UPDATE (id) ON t TO reader; CREATE PROCEDURE p() DO 1; GRANT EXECUTE ON PROCEDURE p TO reader`;
+        succeeded(await members.primary.admin("--execute", statements));
+        await write();
+        await members.update();
+        const grants = await members.primary.run("SHOW GRANTS FOR reader");
+        for (const replica of members.replicas) {
+            expect(await replica.run("SHOW GRANTS FOR reader")).toEqual(grants);
+            expect(await replica.value("SELECT @@super_read_only")).toBe("1");
+            expect(replica.agent!.output()).not.toContain("it is copied again");
+        }
+    });
+
     test("replicas that refuse a statement are copied again, and keep the applier", async () => {
         await members.primary.run("CREATE DEFINER = root@localhost VIEW app.of_root AS SELECT 1");
         await write();

@@ -1,9 +1,11 @@
 // The applier: the account with whose privileges members replicate, and restores replay their log. A replica reads each statement anew, so
 // only this account limits what a user's statement can do there (SECURITY.md).
 //
-// `quorum sql --admin` logs in as the same account. So a statement that a replica would refuse fails on the primary already. One kind
-// does not: GRANT or REVOKE on a table or routine of the session's default database. There an applier's privileges on databases do not count
-// [seen: 9.7.4], so the replicas are copied again.
+// `quorum sql --admin` logs in as the same account. So a statement that a replica would refuse fails on the primary already.
+// object-grants.ts handles the one exception.
+//
+// Global privileges with exceptions (partial_revokes) would be simpler. But with that setting no grant can have a pattern, and the
+// application's user would lose the databases whose names begin with its own.
 
 import { ADMIN_USER } from "./accounts";
 import { quoteString, type Sql } from "./sql";
@@ -20,10 +22,13 @@ export const AS_APPLIER = `${AS_GROUP_APPLIER}, REQUIRE_ROW_FORMAT=1`;
 
 /**
  * A condition: whether the server's applier can work with privileges on databases. That of 8.4.2 ignores them for a statement's default
- * database, and so refuses every schema change. It would need privileges on all databases, which include `mysql`.
+ * database, and so refuses every schema change.
  */
-export const CAN_LIMIT_APPLIER =
+export const USES_DATABASE_PRIVILEGES =
     "(SUBSTRING_INDEX(@@version, '.', 1) + 0, SUBSTRING_INDEX(SUBSTRING_INDEX(@@version, '.', 2), '.', -1) + 0) >= (9, 7)";
+
+/** Any other applier needs privileges on all databases. Only with partial_revokes can they leave out `mysql`. */
+export const CAN_LIMIT_APPLIER = `(@@partial_revokes OR ${USES_DATABASE_PRIVILEGES})`;
 
 export const canLimitApplier = async (sql: Sql): Promise<boolean> =>
     (await sql(`SELECT 1 FROM DUAL WHERE ${CAN_LIMIT_APPLIER}`)).length > 0;
@@ -42,7 +47,7 @@ export const PRIVILEGES = {
 };
 
 /** Privileged sessions use the objects of these databases. */
-const PROTECTED = ["mysql", "sys", "quorum"];
+export const PROTECTED = ["mysql", "sys", "quorum"];
 
 // eslint-disable-next-line @typescript-eslint/no-misused-spread -- It is ASCII.
 const LETTERS = [..."abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-", "\\_"];
@@ -89,7 +94,7 @@ const withPartialRevokes = (statement: string): string[] => [
 
 const ALL = Object.values(PRIVILEGES).join();
 
-/** Gives the account exactly its privileges, and root's passwords. Each server runs these statements at its start, outside of its log. */
+/** Gives the account exactly its privileges, and root's passwords, from the next FLUSH PRIVILEGES on. */
 export const applierStatements = (): string[] => [
     `CREATE USER IF NOT EXISTS ${APPLIER_ACCOUNT} IDENTIFIED BY RANDOM PASSWORD`,
     `REVOKE ALL PRIVILEGES, GRANT OPTION FROM ${APPLIER_ACCOUNT}`,
@@ -111,5 +116,4 @@ export const applierStatements = (): string[] => [
             JSON_OBJECT('additional_password', root.user_attributes -> '$.additional_password')), JSON_OBJECT()),
         admin.account_locked = 'N', admin.password_expired = 'N'
     WHERE (admin.user, admin.host, root.user, root.host) = ('${ADMIN_USER}', '%', 'root', 'localhost')`,
-    "FLUSH PRIVILEGES",
 ];

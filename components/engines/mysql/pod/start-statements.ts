@@ -2,12 +2,15 @@
 
 import { ADMIN_USER, FOR_MACHINES } from "./accounts";
 import { applierStatements, CAN_LIMIT_APPLIER } from "./applier";
+import { onKnownObjects } from "./object-grants";
 
 /** The applier cannot change an account with SYSTEM_USER, grant it as a role, or name it as a definer (manual, "Account Categories"). */
 export const startStatements = (application: string): string =>
     [
         "SET sql_log_bin=0, sql_mode=''",
         ...applierStatements(),
+        ...onKnownObjects(),
+        "FLUSH PRIVILEGES",
         `ALTER USER IF EXISTS root@localhost, quorum@'%', replication@'%', clone@'%', ${ADMIN_USER}@'%' WITH MAX_USER_CONNECTIONS 100000 ${FOR_MACHINES}`,
         `ALTER USER IF EXISTS '${application}'@'%' ${FOR_MACHINES}`,
         // Earlier releases gave it for the time of a migration.

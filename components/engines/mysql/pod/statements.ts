@@ -94,6 +94,20 @@ export const makePrimary = (id: string): string =>
 export const closeForWrites = (sql: Sql, seconds = 10): Promise<void> =>
     runAll(sql, [`SET lock_wait_timeout=${seconds}`, "SET GLOBAL super_read_only=ON"]);
 
+/**
+ * Runs statements outside of the log, for Quorum's own accounts: the applier may not change them (applier.ts). A replica stays read_only
+ * meanwhile, so clients cannot write. It is also closed again if an earlier attempt has died here.
+ */
+export async function onThisServer(sql: Sql, statements: readonly string[]): Promise<void> {
+    await sql(`SET sql_log_bin=0, lock_wait_timeout=5`);
+    try {
+        if (statements.length > 0)
+            await runAll(sql, ["SET GLOBAL super_read_only=OFF", ...statements]);
+    } finally {
+        await sql("SET GLOBAL super_read_only=@@global.read_only");
+    }
+}
+
 /** The connections with an XA transaction that has changed a table, and is not prepared yet. */
 const OPEN_XA = `SELECT thread_id FROM performance_schema.events_transactions_current WHERE state = 'ACTIVE' AND xa_state IN ('ACTIVE', 'IDLE')
     AND thread_id IN (SELECT owner_thread_id FROM performance_schema.metadata_locks WHERE lock_type LIKE 'SHARED\\_WRITE%')`;

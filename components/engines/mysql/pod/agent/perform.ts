@@ -5,6 +5,7 @@ import { quoteString, runAll, type Sql } from "../sql";
 import { AS_APPLIER, canLimitApplier } from "../applier";
 import { whileAccountsRest } from "../joining";
 import { markOpened } from "../marks";
+import { extendApplier } from "../object-grants";
 import { RESERVED_PORT, ROUTING_SECONDS, SQL_PORT } from "../plans";
 import { placeOf } from "../queries";
 import { disconnect, isClient } from "../sessions";
@@ -57,6 +58,8 @@ const BEFORE_GROUP = [
 export async function perform(step: ServerStep, sql: Sql, own: OwnServer): Promise<void> {
     const { pod, name, plan } = own.member;
     const run = (...statements: string[]) => runAll(sql, statements);
+    // After a failure the applier starts anyway. It seldom needs these privileges, and its next start tries again.
+    const extend = () => extendApplier(sql, own.servers).catch(() => undefined);
     switch (step.do) {
         case "copy":
             return copy(sql, own, step.donor);
@@ -67,6 +70,7 @@ export async function perform(step: ServerStep, sql: Sql, own: OwnServer): Promi
         case "start the group":
             await markOpened(sql);
             await run(...BEFORE_GROUP);
+            await extend();
             return startGroup(sql, pod, name, step.name);
         case "join the group": {
             // A pod of an earlier release has no reserved port. The server would not recognise itself at the other one.
@@ -75,6 +79,7 @@ export async function perform(step: ServerStep, sql: Sql, own: OwnServer): Promi
                 others.map((seed) => `${pod.hostOf(seed)}:${port}`),
             );
             await run(...BEFORE_GROUP);
+            await extend();
             await prepareGroup(sql, pod, name, step.name);
             await run(`SET GLOBAL group_replication_group_seeds='${seeds.join()}'`);
             return whileAccountsRest(own.servers, others, () => run("START GROUP_REPLICATION"));
@@ -89,6 +94,7 @@ export async function perform(step: ServerStep, sql: Sql, own: OwnServer): Promi
         case "renew the password":
             return run(recoveryAccount(pod));
         case "follow":
+            await extend();
             return run(
                 "STOP REPLICA",
                 `CHANGE REPLICATION SOURCE TO SOURCE_HOST='${pod.hostOf(step.primary)}', SOURCE_PORT=${await own.servers.ask(step.primary, portOf)},
@@ -98,8 +104,10 @@ export async function perform(step: ServerStep, sql: Sql, own: OwnServer): Promi
                 "START REPLICA FOR CHANNEL ''",
             );
         case "resume replication":
+            await extend();
             return run("START REPLICA FOR CHANNEL ''");
         case "apply the relay log":
+            await extend();
             return run("START REPLICA SQL_THREAD FOR CHANNEL ''");
         case "stop replication":
             return run("STOP REPLICA", ...(step.forGood ? ["RESET REPLICA ALL"] : []));

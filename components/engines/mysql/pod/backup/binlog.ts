@@ -146,6 +146,12 @@ export function statementOf({ type, bytes, length }: Event): string | undefined 
     return body.toString("latin1", 13 + variables + database);
 }
 
+/** The default database of an event that has a statement; "" for none. */
+export function databaseOf({ bytes }: Event): string {
+    const start = HEADER + 13 + bytes.readUInt16LE(HEADER + 11);
+    return bytes.toString("utf8", start, start + bytes[HEADER + 8]!);
+}
+
 /** A set of GTIDs that grows by one at a time. */
 export class Gtids {
     private readonly runs: [source: string, first: number, last: number][] = [];

@@ -7,9 +7,10 @@ import { log, Refused } from "../../../../pod/log";
 import { secondBefore } from "../../../../pod/backup/time";
 import { waitFor } from "../../../../pod/wait";
 import { APPLIER_ACCOUNT, REFUSALS } from "../applier";
+import { type DatabaseObject, objectsIn, onObjects } from "../object-grants";
 import { HAS_APPLIER } from "../start-statements";
 import { isAmbiguous, type Reading, readingsOf } from "./ambiguous";
-import { eventsOf, Gtids, statementOf, transactionOf } from "./binlog";
+import { databaseOf, eventsOf, Gtids, statementOf, transactionOf } from "./binlog";
 import { lacksDeletedRow, LENIENTLY } from "./deleted-twice";
 import { Session } from "./migration/session";
 import { hasAll, unionOf } from "./receive";
@@ -58,6 +59,7 @@ async function startAndReplay(
     // The log after a base backup of an earlier release may have any statement of root's.
     const hasApplier = !logs.isTrusted && (await server.sql(HAS_APPLIER)).length > 0;
     if (!hasApplier) await refuseAmbiguous(server, logs.suspects);
+    else if (logs.granted.length > 0) await server.sql(onObjects(logs.granted).join(";"));
     if (isLenient) await server.sql(`${LENIENTLY}; SET GLOBAL log_error_verbosity = 2`);
     await server.sql(`CHANGE REPLICATION SOURCE TO SOURCE_HOST='none', RELAY_LOG_FILE='${relayName(1)}', RELAY_LOG_POS=4,
         PRIVILEGE_CHECKS_USER=${hasApplier ? APPLIER_ACCOUNT : "NULL"}, REQUIRE_ROW_FORMAT=${Number(hasApplier)},
@@ -127,6 +129,8 @@ async function refuseAmbiguous(server: PrivateServer, suspects: readonly Suspect
 interface Logs extends Pick<Replay, "folder" | "files" | "isTrusted"> {
     readonly gtids: string;
     readonly suspects: readonly Suspect[];
+    /** The objects of GRANT and REVOKE statements. */
+    readonly granted: readonly DatabaseObject[];
 }
 
 /** Whether a statement may number a table's rows. The log has the statement, and not the numbers. */
@@ -138,11 +142,13 @@ const mayNumberRows = (statement: string): boolean =>
 function cutLogs({ folder, files, until = Infinity, isTrusted }: Replay): Logs {
     const all = new Gtids();
     const suspects: Suspect[] = [];
+    const granted: DatabaseObject[] = [];
     const upTo = (count: number) => ({
         folder,
         files: files.slice(0, count),
         gtids: unionOf(all.toString()),
         suspects,
+        granted,
         isTrusted,
     });
     let current!: Omit<Suspect, "readings">;
@@ -158,6 +164,7 @@ function cutLogs({ folder, files, until = Infinity, isTrusted }: Replay): Logs {
                 current = { gtid: `${source}:${number}`, time };
             } else if (statement) {
                 if (mayNumberRows(statement)) noteNumbering(current.time);
+                granted.push(...objectsIn(statement, databaseOf(event)));
                 const readings = isTrusted ? [] : readingsOf(statement);
                 if (readings.length > 0) suspects.push({ ...current, readings });
             }

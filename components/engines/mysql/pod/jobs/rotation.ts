@@ -7,8 +7,8 @@ import type { RotationJob } from "../../../../pod/jobs/verbs";
 import { union } from "../../../../pod/record";
 import { ADMIN_USER, ifPasswordIsEmpty } from "../accounts";
 import type { Login } from "../connection";
-import { errorNumber, quoteString, runAll, type Sql } from "../sql";
-import { catchUp } from "../statements";
+import { errorNumber, quoteString, type Sql } from "../sql";
+import { catchUp, onThisServer } from "../statements";
 import { serverOf, textsOf } from "../queries";
 import { type Servers, WRITE_SERVICE } from "../servers";
 
@@ -93,20 +93,6 @@ async function alterApplication(sql: Sql, servers: Servers, login: Login): Promi
     if (isChanged) return;
     const change = `ALTER USER IF EXISTS '${login.user}'@'%' IDENTIFIED BY ${quoteString(login.password)}`;
     await sql(`${change} ${RETAIN}`).catch(ifPasswordIsEmpty(() => sql(change)));
-}
-
-/**
- * Runs statements outside of the log, because the applier may not change Quorum's accounts (../applier.ts). A replica stays read_only
- * meanwhile, so clients cannot write. It is also closed again if an earlier job has died here.
- */
-async function onThisServer(sql: Sql, statements: readonly string[]): Promise<void> {
-    await sql(`SET sql_log_bin=0, lock_wait_timeout=${WAIT_SECONDS}`);
-    try {
-        if (statements.length > 0)
-            await runAll(sql, ["SET GLOBAL super_read_only=OFF", ...statements]);
-    } finally {
-        await sql("SET GLOBAL super_read_only=@@global.read_only");
-    }
 }
 
 /**

@@ -2,6 +2,7 @@
 // The statements are built from the values in the grant tables: no statement of the old server runs with the right to grant.
 
 import { hash } from "node:crypto";
+import { ADMIN_USER } from "../../accounts";
 import { PRIVILEGES as ON_DATABASES } from "../../applier";
 import { quoteName, quoteString } from "../../sql";
 import { type Session, tolerating } from "./session";
@@ -198,7 +199,7 @@ async function addObjectRights(session: Session, accounts: Accounts): Promise<vo
         `routine_type, LOWER(routine_name), '', proc_priv FROM mysql.procs_priv WHERE db = ${database}`,
     ];
     for (const query of queries) {
-        const rows = await session.rows(`SELECT user, host, ${query}`);
+        const rows = await session.rows(`SELECT user, host, ${query} AND user <> '${ADMIN_USER}'`);
         for (const [user, host, type, object, column, list] of rows) {
             const kind = ["FUNCTION", "PROCEDURE"].find((each) => each === type) ?? "TABLE";
             accounts.get(accountOf(user!, host!))?.rights.push({
@@ -306,7 +307,7 @@ export async function grantRights(target: Session, accounts: Accounts): Promise<
         object === "*"
             ? `${quoteName(onlyDatabase(target.database))}.*`
             : object.replace(" ", () => ` ${database}.`);
-    // An applier refuses a grant on an object of the session's default database (../../applier.ts).
+    // A grant on a new object of the session's default database would stop the replicas for a moment (../../object-grants.ts).
     await target.run("USE mysql");
     for (const [name, account] of accounts) {
         const { roles, defaultRoles } = account;
