@@ -20,7 +20,8 @@ import { nearest } from "./nearest";
  * - `rehearsal`: the named change is made although its rehearsal has failed, or is required and missing
  * - `room`: members are created although Kubernetes has no room for them; the entry names the members, or what is missing
  * - `setting`: the named server setting is not known to be harmless
- * - `trust`: on MySQL, `users` or `kine` share a cluster, although one user can gain the others' rights on replicas and in restores
+ * - `trust`: on MySQL, `users` or `kine` share a cluster, although one user can gain the others' rights on replicas and in restores.
+ *   With `server`, a version before 9.7 runs, where it can gain all rights
  * - `unfinished`: a change that an incomplete update began is taken back
  * - `version`: a downgrade, or an upgrade that skips a version
  */

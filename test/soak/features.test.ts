@@ -77,7 +77,7 @@ describe("Kine", () => {
     });
     journey(older(mysqlGroup, "kine-group"), {
         features: kine.withKine(
-            { ...PREVIOUS_MYSQL, allowChanges: ["trust:kine"] },
+            { ...PREVIOUS_MYSQL, allowChanges: ["trust:kine,server"] },
             PREVIOUS_MYSQL.image,
         ),
         steps: [
@@ -107,7 +107,7 @@ describe("rehearsals", () => {
 
     const removed = {
         settings: { mysql_native_password: "ON" },
-        allowChanges: ["setting:mysql_native_password"],
+        allowChanges: ["setting:mysql_native_password", "trust:server"],
     };
     // If this event ran in a copy, its data would differ after the change.
     const event = `CREATE TABLE ticks (id SERIAL);

@@ -5,9 +5,20 @@ import { allowance, allowedBy } from "../../specification/allowances";
 import type { Problem } from "../../specification/problems";
 import type { CompleteSpec } from "../../specification/spec";
 
-/** Refuses users with different rights, until the stack says that they trust each other. */
+const SHARED =
+    "and on MySQL's replicas and in its restores one user can gain the rights of all others (SECURITY.md). Use separate clusters. If they trust each other";
+const UNLIMITED =
+    "lets every user gain all rights on replicas and in restores (SECURITY.md). Use MySQL 9.7 or newer. If you trust your users with the server";
+
+/** Whether replicas and restores apply the log with few privileges (pod/applier.ts). */
+function hasLimitedApplier({ version, settings }: CompleteSpec): boolean {
+    const [major = 0, minor = 0] = version.split(".").map(Number);
+    return major * 100 + minor >= 907 || /^(on|1|true)$/i.test(settings?.["partial_revokes"] ?? "");
+}
+
+/** Refuses users that could gain rights, until the stack says that they are trusted with these. */
 export function trustProblems(spec: CompleteSpec): Problem[] {
-    const { replicas, addons, origin, database, users = {}, allowChanges } = spec;
+    const { replicas, addons, origin, database, version, users = {}, allowChanges } = spec;
     if (replicas === 1 && !addons.includes("backup") && !origin?.server) return [];
     const [unequal] =
         Object.entries(users).find(
@@ -16,10 +27,8 @@ export function trustProblems(spec: CompleteSpec): Problem[] {
                 Object.keys(access).length !== 1 ||
                 access[database] !== "owner",
         ) ?? [];
-    const refusal = (who: string, path: string, value: unknown, what: string): Problem[] => {
-        const reason =
-            `${what}, and on MySQL's replicas and in its restores one user can gain the rights of all others (SECURITY.md). ` +
-            `Use separate clusters. If they trust each other, keep this entry: quorum:allowChanges ["${allowance("trust", who)}"]`;
+    const refusal = (who: string, path: string, value: unknown, why: string): Problem[] => {
+        const reason = `${why}, keep this entry: quorum:allowChanges ["${allowance("trust", who)}"]`;
         return allowedBy("trust", allowChanges).includes(who) ? [] : [{ path, value, reason }];
     };
     return [
@@ -29,10 +38,16 @@ export function trustProblems(spec: CompleteSpec): Problem[] {
                   "users",
                   `users.${unequal}`,
                   users[unequal],
-                  `has other rights than ${database}`,
+                  `has other rights than ${database}, ${SHARED}`,
               )),
         ...(addons.includes("kine")
-            ? refusal("kine", "addons", addons, `Kine shares the cluster with the user ${database}`)
+            ? refusal(
+                  "kine",
+                  "addons",
+                  addons,
+                  `Kine shares the cluster with the user ${database}, ${SHARED}`,
+              )
             : []),
+        ...(hasLimitedApplier(spec) ? [] : refusal("server", "version", version, UNLIMITED)),
     ];
 }

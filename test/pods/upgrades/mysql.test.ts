@@ -72,7 +72,10 @@ journey(
             config: {
                 ...PREVIOUS_MYSQL,
                 settings: REMOVED,
-                allowChanges: Object.keys(REMOVED).map((name) => `setting:${name}`),
+                allowChanges: [
+                    "trust:server",
+                    ...Object.keys(REMOVED).map((name) => `setting:${name}`),
+                ],
             },
         },
         steps: [nextSeries, handoverWithLock],

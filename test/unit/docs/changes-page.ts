@@ -23,7 +23,7 @@ const WAYS: Readonly<Record<(typeof OVERRIDES)[number], string>> = {
     room: "these members are created although Kubernetes has no room for them now",
     setting:
         "MySQL gets a setting that may do harm. The entry is needed as long as the setting stays",
-    trust: "on MySQL, one user can gain the rights of all others on replicas and in restores. The entry is needed as long as the users or Kine stay",
+    trust: "on MySQL, one user can gain the rights of all others on replicas and in restores. Before 9.7 it can gain all rights (`trust:server`). The entry is needed as long as its cause stays",
     unfinished: "a change that an incomplete update began is taken back",
     version: "a downgrade, or an upgrade that skips a version",
 };

@@ -14,7 +14,8 @@ import {
     SPEC_KEYS,
     type ClusterSpecInput,
 } from "../../../components/specification/spec.js";
-import { acceptSpec, reviveSpec } from "../../../components/rules/accept.js";
+import { reviveSpec } from "../../../components/rules/accept.js";
+import { acceptSpec } from "./trusting.js";
 
 const base: ClusterSpecInput = {
     name: "orders",

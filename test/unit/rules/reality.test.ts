@@ -3,7 +3,6 @@
 import { describe, expect, test } from "vitest";
 import { without } from "../../../components/specification/input.js";
 import { EMPTY_RECORD } from "../../../components/pod/record.js";
-import { acceptSpec } from "../../../components/rules/accept.js";
 import { withOriginalDefaults } from "../../../components/rules/kept-defaults.js";
 import { checkClaims } from "../../../components/rules/kept-data.js";
 import {
@@ -21,6 +20,7 @@ import type { ClusterSpecInput } from "../../../components/specification/spec.js
 import { inConfiguration } from "../../../components/specification/wording.js";
 import { diskOf } from "../pod/stamps.js";
 import { isParticular } from "./particular.js";
+import { acceptSpec } from "./trusting.js";
 
 const base: ClusterSpecInput = {
     name: "orders",

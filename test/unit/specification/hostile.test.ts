@@ -417,7 +417,7 @@ describe("a complete specification", () => {
     });
 
     test("has the image of a given version, and keeps a given image", () => {
-        expect(acceptSpec({ ...good, version: "8.4.10" }).spec.image).toBe("mysql:8.4.10");
+        expect(acceptSpec({ ...good, version: "9.7.1" }).spec.image).toBe("mysql:9.7.1");
         const image = `registry.example:5000/mirror/mysql:9.7.7@${DIGEST}`;
         expect(acceptSpec({ ...good, version: "9.7.7", image }).spec).toMatchObject({
             version: "9.7.7",
@@ -432,7 +432,7 @@ describe("an image", () => {
         ["mysql", "localhost/mysql:9.7-r1", "9.7.7"],
         ["mysql", "registry.example/x/mysql:9.7.4", undefined],
         ["mysql", "mysql:latest", "9.7.7"],
-        ["mysql", `mysql@${DIGEST}`, "8.4.10"],
+        ["mysql", `mysql@${DIGEST}`, "9.7.1"],
         ["postgresql", "localhost/postgresql:18", undefined],
         ["postgresql", "ghcr.io/zalando/spilo-18:4.1-p2", "17"],
         ["postgresql", "registry.example/postgres:18.1", "18.1"],

@@ -61,12 +61,21 @@ describe("users that do not trust each other", () => {
             { addons: ["kine"], allowChanges: ["trust:users"] },
             "kine",
         ],
+        ["any user before 9.7", { version: "8.4.2" }, "server"],
     ])("include %s", (_, changes, who) => {
         expect(refusals(changes)).toEqual([expect.stringContaining(`["trust:${who}"]`)]);
     });
 
     test.each([
         ["all have the same rights", { users: { shop: { access: { app: "owner" } } } }],
+        [
+            "8.4 has a limited applier",
+            {
+                version: "8.4.2",
+                settings: { partial_revokes: "ON" },
+                allowChanges: ["setting:partial_revokes"],
+            },
+        ],
         ["no log is applied", { ...alone, users, addons: ["kine"] }],
     ])("need no entry if %s", (_, changes) => {
         expect(refusals(changes)).toEqual([]);
