@@ -28,7 +28,7 @@ const HOLDING =
     /:(StatefulSet|Namespace|PersistentVolume|PersistentVolumeClaim|Secret|RandomPassword)$/;
 
 const VERSIONS: Readonly<Record<EngineName, readonly string[]>> = {
-    mysql: ["9.7.1", "9.7.4", "9.7.7"],
+    mysql: ["8.4.5", "9.7.4", "9.7.7"],
     postgresql: ["17", "18"],
     mongodb: ["7.0.14", "8.0.9"],
     cockroachdb: ["25.4.2", "26.2.2"],

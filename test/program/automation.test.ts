@@ -92,7 +92,10 @@ test("a refused specification starts nothing, and names every problem in the wor
 
 test("a refused change is a result of plan and an error of deploy", async () => {
     await deploy(workspace, ORDERS);
-    const smaller: Request = { ...ORDERS, spec: { ...ORDERS.spec, version: "9.7.1" } };
+    const smaller: Request = {
+        ...ORDERS,
+        spec: { ...ORDERS.spec, version: "8.4.6", allowChanges: ["trust:server"] },
+    };
     const { refused, remarks } = await plan(workspace, smaller);
     expect(refused).toBe(true);
     expect(remarks).toEqual([
@@ -101,7 +104,7 @@ test("a refused change is a result of plan and an error of deploy", async () => 
             finding: expect.objectContaining({
                 path: "version",
                 old: "9.7.4",
-                new: "9.7.1",
+                new: "8.4.6",
             }) as unknown,
         }),
     ]);
