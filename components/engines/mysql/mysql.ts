@@ -7,6 +7,7 @@ import { MIB, parseQuantity } from "../../specification/quantity";
 import { type CompleteSpec, replicationOf } from "../../specification/spec";
 import type { PodFacts } from "../../plan/facts";
 import { type Member, SINGLE_ROLE } from "../../plan/topology";
+import { databaseNames } from "../../plan/users";
 import { PATHS } from "../../pod/paths";
 import { hashOf } from "../bundle";
 import {
@@ -308,6 +309,12 @@ function validate(spec: CompleteSpec): Problem[] {
         if (!name.startsWith(`${spec.database}_`)) continue;
         const reason = `begins with ${spec.database}_, so the user ${spec.database} would have all rights in it: choose another name`;
         problems.push({ path: `databases.${name}`, value: name, reason });
+    }
+    const partialRevokes = spec.settings?.["partial_revokes"] ?? "OFF";
+    const escaped = databaseNames(spec).find((name) => name.includes("_"));
+    if (escaped !== undefined && !/^(off|false|0)$/i.test(partialRevokes)) {
+        const reason = `would take all rights in the database ${escaped} from its users, because its name has an underscore: remove the setting`;
+        problems.push({ path: "settings.partial_revokes", value: partialRevokes, reason });
     }
     return [...problems, ...trustProblems(spec)];
 }

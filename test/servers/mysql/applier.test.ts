@@ -25,7 +25,6 @@ const REFUSED = [
         "FILE",
         "RELOAD",
         "SHUTDOWN",
-        "SELECT",
         "CREATE TABLESPACE",
         "SYSTEM_USER",
         "SYSTEM_VARIABLES_ADMIN",
@@ -36,9 +35,7 @@ const REFUSED = [
         "GROUP_REPLICATION_STREAM",
         "REPLICATION_APPLIER",
     ].map((privilege) => `GRANT ${privilege} ON *.* TO app`),
-    ...["mysql.*", "mysql.user", "sys.*", "`m%`.*", "`_ysql`.*", "`%`.*", "`quoru_`.*"].map(
-        (object) => `GRANT ALL ON ${object} TO app`,
-    ),
+    ...["mysql.*", "mysql.user", "sys.*"].map((object) => `GRANT ALL ON ${object} TO app`),
     "GRANT TRIGGER ON quorum.* TO app",
     "UPDATE mysql.user SET max_questions = 7 WHERE user = 'app'",
     "CREATE TABLE mysql.added (id INT PRIMARY KEY)",
@@ -50,8 +47,12 @@ const REFUSED = [
     "CREATE DEFINER = root@localhost PROCEDURE app.of_root() DO 1",
     "CREATE DEFINER = clone EVENT app.of_clone ON SCHEDULE EVERY 1 YEAR STARTS '2037-01-01' DO DO 1",
     "CREATE TABLESPACE added",
-    "GRANT PROXY ON root@localhost TO app",
 ];
+
+/** With partial_revokes these leave out the protected databases. */
+const REFUSED_WITH_PATTERNS = ["*.*", "`m%`.*", "`_ysql`.*", "`%`.*", "`quoru_`.*"].map(
+    (object) => `GRANT SELECT ON ${object} TO app`,
+);
 
 const OF_APPLICATION = `USE app; CREATE TABLE t (id INT PRIMARY KEY, n INT); CREATE TABLE keyless (n INT);
     CREATE TRIGGER doubles BEFORE INSERT ON t FOR EACH ROW SET NEW.n = 2 * NEW.n; INSERT INTO t VALUES (1, 1), (2, 2); UPDATE t SET n = 5;
@@ -68,7 +69,7 @@ const OF_ADMINISTRATOR = `CREATE DATABASE Sales; CREATE DATABASE sus; CREATE DAT
     CREATE USER hand IDENTIFIED BY 'By-hand-1'; GRANT ALL ON Sales.* TO hand WITH GRANT OPTION; GRANT SELECT (id) ON Sales.t TO hand;
     GRANT ALL ON \`sus\\_%\`.* TO hand; GRANT PROCESS, REPLICATION CLIENT ON *.* TO hand; GRANT SELECT ON performance_schema.* TO hand;
     CREATE DEFINER = hand VIEW w AS SELECT 1; CREATE ROLE readers; GRANT readers TO hand; SET DEFAULT ROLE readers TO hand; FLUSH PRIVILEGES;
-    REVOKE ALL PRIVILEGES, GRANT OPTION FROM hand; DROP ROLE readers; DROP USER hand; ALTER SCHEMA sus READ ONLY = 1`;
+    DROP ROLE readers; DROP USER hand; ALTER SCHEMA sus READ ONLY = 1`;
 
 const PARTIAL = { settings: { partial_revokes: "ON" }, allowChanges: ["setting:partial_revokes"] };
 
@@ -82,6 +83,7 @@ describe.each([
     ] as const),
 ] as const)("MySQL %s", (_, image, changes) => {
     const hasPatterns = !("settings" in changes);
+    const refused = hasPatterns ? [...REFUSED, ...REFUSED_WITH_PATTERNS] : REFUSED;
     let members: Members;
 
     beforeAll(async () => {
@@ -154,6 +156,27 @@ describe.each([
         expect(await outcome()).toBe("applied");
     });
 
+    test("the job for users takes all rights away, and that is applied", async () => {
+        const job = async (access: object, rights: string[]) => {
+            const plan = {
+                users: [{ name: "reports", access, rights }],
+                databases: [{ name: "app", extensions: [] }],
+            };
+            succeeded(await members.scripts.job("users", { own: {} }, plan));
+        };
+        await job({ app: "owner" }, ["monitor"]);
+        await members.primary.run(
+            "GRANT UPDATE (n), DELETE ON app.t TO reports WITH GRANT OPTION; GRANT EXECUTE ON FUNCTION app.f TO reports",
+        );
+        await job({ app: "read" }, []);
+        expect(await outcome()).toBe("applied");
+        expect((await members.replicas[0]!.run("SHOW GRANTS FOR reports")).flat()).toEqual([
+            "GRANT USAGE ON *.* TO `reports`@`%`",
+            "GRANT SELECT, SHOW VIEW ON `app`.* TO `reports`@`%`",
+            "GRANT SHOW VIEW ON `quorum-user-reports`.* TO `reports`@`%`",
+        ]);
+    });
+
     test("GRANT and REVOKE after USE are applied for the objects that the replica had at its start", async () => {
         const replica = members.replicas[0]!;
         await replica.kill();
@@ -171,7 +194,12 @@ describe.each([
         const before = await members.primary.value("SELECT @@gtid_executed");
         const admin = await members.primary.logIn("quorum_admin", members.password("root"));
         const accepted: string[] = [];
-        for (const statement of [...REFUSED, "SET sql_log_bin = 0", "FLUSH ERROR LOGS"])
+        for (const statement of [
+            ...refused,
+            "GRANT PROXY ON root@localhost TO app",
+            "SET sql_log_bin = 0",
+            "FLUSH ERROR LOGS",
+        ])
             await admin.query(statement).then(
                 () => accepted.push(statement),
                 (error: unknown) => expect(REFUSALS, String(error)).toContain(errorNumber(error)),
@@ -199,7 +227,7 @@ describe.each([
 
     test("the replica refuses each statement that needs more", async () => {
         const applied: string[] = [];
-        for (const statement of REFUSED) {
+        for (const statement of refused) {
             await members.primary.run(statement);
             if ((await outcome()) === "applied") applied.push(statement);
         }

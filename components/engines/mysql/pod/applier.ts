@@ -34,7 +34,7 @@ export const canLimitApplier = async (sql: Sql): Promise<boolean> =>
     (await sql(`SELECT 1 FROM DUAL WHERE ${CAN_LIMIT_APPLIER}`)).length > 0;
 
 /** The errors by which a server refuses a statement for lack of a privilege. */
-export const REFUSALS = [1044, 1045, 1142, 1143, 1227, 1370, 1410, 1698, 3879, 6427];
+export const REFUSALS = [1044, 1045, 1142, 1143, 1227, 1370, 1410, 1698, 3836, 3879, 6427];
 
 /** The privileges on a database, by their columns in mysql.db. */
 export const PRIVILEGES = {
@@ -100,12 +100,17 @@ export const applierStatements = (): string[] => [
     `REVOKE ALL PRIVILEGES, GRANT OPTION FROM ${APPLIER_ACCOUNT}`,
     // What `users` and the application's user get on the server, and what the management of accounts needs.
     `GRANT CREATE USER, PROCESS, REPLICATION CLIENT, REPLICATION SLAVE, FLUSH_TABLES, XA_RECOVER_ADMIN ON *.* TO ${APPLIER_ACCOUNT} WITH GRANT OPTION`,
-    `GRANT REPLICATION_APPLIER, TRANSACTION_GTID_TAG, SET_ANY_DEFINER, ALLOW_NONEXISTENT_DEFINER, ROLE_ADMIN, FLUSH_PRIVILEGES,
-        CONNECTION_ADMIN, SERVICE_CONNECTION_ADMIN ON *.* TO ${APPLIER_ACCOUNT}`,
     ...withPartialRevokes(`GRANT ${ALL} ON *.* TO ${APPLIER_ACCOUNT}`),
-    ...[...PROTECTED, "performance_schema"].flatMap((name) =>
+    ...PROTECTED.flatMap((name) =>
         withPartialRevokes(`REVOKE ${ALL} ON ${name}.* FROM ${APPLIER_ACCOUNT}`),
     ),
+    // The server refuses to name other privileges on this database.
+    ...withPartialRevokes(
+        `REVOKE INSERT, UPDATE, DELETE, DROP, LOCK TABLES ON performance_schema.* FROM ${APPLIER_ACCOUNT}`,
+    ),
+    // A later GRANT OPTION would extend to these.
+    `GRANT REPLICATION_APPLIER, TRANSACTION_GTID_TAG, SET_ANY_DEFINER, ALLOW_NONEXISTENT_DEFINER, ROLE_ADMIN, FLUSH_PRIVILEGES,
+        CONNECTION_ADMIN, SERVICE_CONNECTION_ADMIN ON *.* TO ${APPLIER_ACCOUNT}`,
     // No view, trigger or routine: Quorum's sessions would run it.
     `GRANT SELECT, INSERT, UPDATE, DELETE, CREATE, DROP ON quorum.* TO ${APPLIER_ACCOUNT}`,
     // A name takes precedence over a pattern.

@@ -3,6 +3,7 @@ import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { mysql } from "../../../../components/engines/mysql/mysql.js";
 import { databasePatterns } from "../../../../components/engines/mysql/pod/applier.js";
+import { objectsIn } from "../../../../components/engines/mysql/pod/object-grants.js";
 import { SANDBOX_STORE } from "../../../../sandbox/index.js";
 import { given } from "../../given.js";
 
@@ -27,6 +28,29 @@ describe("the patterns of the applier's databases", () => {
         );
         fc.assert(property, { numRuns: 5000 });
     });
+});
+
+test("partial_revokes is refused beside a database whose grants have an escaped underscore", () => {
+    const partial = {
+        settings: { partial_revokes: "ON" },
+        allowChanges: ["setting:partial_revokes"],
+    };
+    expect(given(mysql).problemsOf(partial)).toEqual([]);
+    expect(given(mysql).problemsOf({ ...partial, database: "my_shop" })).toMatchObject([
+        { path: "settings.partial_revokes", reason: expect.stringContaining("my_shop") as string },
+    ]);
+});
+
+test.each([
+    ["GRANT SELECT ON `app`.`a``b` TO `r`@`%`", "TABLE a`b"],
+    ['GRANT EXECUTE ON PROCEDURE "app"."p" TO "r"@"%"', "PROCEDURE p"],
+    ["/* by hand */ revoke select (id)\non table app . t from r", "TABLE t"],
+    ["REVOKE EXECUTE ON FUNCTION`f` FROM r", "FUNCTION f"],
+    ["REVOKE SELECT ON tables FROM r", "TABLE tables"],
+    ["CREATE INDEX i ON t (n)", ""],
+])("the object of %j", (statement, expected) => {
+    const objects = objectsIn(statement, "app");
+    expect(objects.map(({ kind, name }) => `${kind} ${name}`).join()).toBe(expected);
 });
 
 describe("users that do not trust each other", () => {

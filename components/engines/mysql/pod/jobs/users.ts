@@ -63,6 +63,25 @@ async function endSlowLogins(sql: Sql): Promise<void> {
     await disconnect(sql, (process) => isLogin(process) && begun.includes(process.Id));
 }
 
+/** With partial_revokes the applier refuses REVOKE ALL, because its own privileges have exceptions [seen: 8.4.2, 9.7.4]. */
+async function revokeAll(sql: Sql, account: string): Promise<void> {
+    if ((await sql("SELECT 1 FROM DUAL WHERE @@partial_revokes")).length === 0) {
+        await sql(`REVOKE ALL PRIVILEGES, GRANT OPTION FROM ${account}`);
+        return;
+    }
+    const rows = await sql<Record<string, string>>(`SHOW GRANTS FOR ${account}`);
+    for (const grant of rows.flatMap((row) => Object.values(row))) {
+        const [, privileges, object, option] =
+            /^GRANT (?!PROXY)((?:[^`]|`[^`]*`)*?) ON (.*) TO \S+( WITH GRANT OPTION)?$/s.exec(
+                grant,
+            ) ?? [];
+        if (object === undefined) continue;
+        if (privileges !== "USAGE")
+            await sql(`REVOKE IF EXISTS ${privileges!} ON ${object} FROM ${account}`);
+        if (option) await sql(`REVOKE IF EXISTS GRANT OPTION ON ${object} FROM ${account}`);
+    }
+}
+
 /** The error of a login beyond the account's own limit of connections. The server has accepted the password by then. */
 const AT_ITS_LIMIT = 1226;
 
@@ -96,7 +115,7 @@ export function usersVerbs(servers: Servers): UsersVerbs {
                         `REVOKE ${quoteString(name)}@${quoteString(host)} FROM ${accountOf(user)}`,
                     );
                 }
-                await sql(`REVOKE ALL PRIVILEGES, GRANT OPTION FROM ${accountOf(user)}`);
+                await revokeAll(sql, accountOf(user));
                 await sql(marking(user));
             }),
         grant: (user) =>
