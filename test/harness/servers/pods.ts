@@ -27,7 +27,7 @@ import { scriptsOf, sourceOf } from "../../../components/engines/files.js";
 import { clusterEnvironment } from "../../../components/engines/shared.js";
 import { backup } from "../../../sandbox/images/backup.js";
 import { DATABASE_USER_ID } from "../../../sandbox/images/debian.js";
-import { recipeFor } from "../../../sandbox/images/index.js";
+import { recipeFor, recipeOfImage } from "../../../sandbox/images/index.js";
 import { node } from "../../../sandbox/images/node.js";
 import { withLock } from "../../../sandbox/lock.js";
 import { cacheDirectory } from "../../../sandbox/places.js";
@@ -224,9 +224,14 @@ export class LocalCluster {
         };
     }
 
+    /** The database's image: the sandbox's default, unless the specification names another one of the sandbox. */
+    public get image() {
+        return recipeOfImage(this.spec.image ?? "") ?? recipeFor(this.engine.name)!;
+    }
+
     /** Starts a pod of the backup program. Its work folder is the member's disk for the role `origin`, and a new one otherwise. */
     public async startPod(role: Role, task: Omit<Task, "cluster">): Promise<Container> {
-        const { bench, engine } = this;
+        const { bench } = this;
         const plans = archiveContainers(this, role, task);
         const [scratch, rclone] = [bench.newFolder(), bench.newFolder()];
         fs.symlinkSync("/quorum/backup-image/rclone", `${rclone}/rclone`);
@@ -235,7 +240,7 @@ export class LocalCluster {
             [FOLDERS.work]: role === "origin" ? this.disk : scratch,
         };
         const tools = await bench.start({
-            image: recipeFor(engine.name)!,
+            image: this.image,
             command: plans.tools.command,
             mounts: {
                 ...shared,

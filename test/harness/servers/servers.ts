@@ -116,7 +116,7 @@ export class Server {
         const server = new Server(bench, {
             ...{
                 engine,
-                image: recipeFor(engine)!,
+                image: cluster.image,
                 host,
                 member: cluster.memberHost,
                 address,

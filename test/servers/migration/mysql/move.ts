@@ -32,8 +32,15 @@ export class Move extends AnyMove<MysqlLink> {
         old: Server,
         origin: Partial<ServerOrigin> = {},
         settings?: Readonly<Record<string, string>>,
+        release: object = {},
     ) {
-        super(bench, old, mysql, { port: 3306, memberIds: [1], ...origin }, withSettings(settings));
+        super(
+            bench,
+            old,
+            mysql,
+            { port: 3306, memberIds: [1], ...origin },
+            { ...withSettings(settings), ...release },
+        );
         this.run = bench.newFolder();
         Object.assign(this.cluster.files, { "/run/mysqld": this.run });
     }

@@ -2,6 +2,7 @@
 // The first three tests are the steps of one migration.
 import { setTimeout as pause } from "node:timers/promises";
 import { afterAll, expect } from "vitest";
+import { PREVIOUS_MYSQL } from "../../../../sandbox/images/mysql.js";
 import { succeeded } from "../../../harness/servers/container.js";
 import { Bench, hurry } from "../../../harness/servers/pods.js";
 import { Server } from "../../../harness/servers/servers.js";
@@ -58,6 +59,25 @@ test("after the cutover, the applier is strict again, and the referenced table c
     succeeded(await move.cutOver());
     const statements = "ALTER TABLE versions ADD KEY (n); SELECT @@global.replica_exec_mode";
     expect(await move.member.run(statements, "shop")).toBe("STRICT");
+    await move.stop();
+});
+
+test("schema changes follow into MySQL 8.4, whose channel refuses them", async () => {
+    const old = await Server.old(bench, "mysql-8.0");
+    await old.run(`CREATE DATABASE shop; USE shop; CREATE TABLE t (id INT PRIMARY KEY); CREATE USER dev; GRANT ALL ON shop.* TO dev;
+        CREATE DEFINER = dev VIEW previous AS SELECT 1`);
+    // The build of conda-forge has other defaults.
+    const settings = { character_set_server: "utf8mb4", collation_server: "utf8mb4_0900_ai_ci" };
+    move = new Move(bench, old, {}, settings, PREVIOUS_MYSQL);
+    await move.start();
+    await move.follow();
+    await old.run(
+        `ALTER TABLE t ADD n INT; CREATE TABLE added (id INT PRIMARY KEY); INSERT INTO added VALUES (1); INSERT INTO t VALUES (1, 2);
+        DROP VIEW previous; ALTER DATABASE shop COLLATE utf8mb4_bin; CREATE DEFINER = dev VIEW v AS SELECT n FROM t`,
+        "shop",
+    );
+    await move.arrives("SELECT LEFT(@@version, 3), n FROM v, added").toEqual([["8.4", 2]]);
+    succeeded(await move.cutOver());
     await move.stop();
 });
 

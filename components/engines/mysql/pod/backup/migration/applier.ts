@@ -3,6 +3,7 @@
 
 import { randomBytes } from "node:crypto";
 import { APPLIER_USER } from "../../accounts";
+import { USES_DATABASE_PRIVILEGES } from "../../applier";
 import { quoteName } from "../../sql";
 import { onlyDatabase } from "./accounts";
 import type { Login, Session } from "./session";
@@ -15,6 +16,10 @@ export async function createApplier(admin: Session): Promise<void> {
     await admin.run(`GRANT REPLICATION_APPLIER, SET_ANY_DEFINER ON *.* TO ${APPLIER}`);
     await admin.run(`GRANT ALL ON ${quoteName(onlyDatabase(admin.database))}.* TO ${APPLIER}`);
 }
+
+/** Whether the channel refuses every schema change in the statement's default database. A session of its account accepts it. */
+export const refusesSchemaChanges = async (server: Session): Promise<boolean> =>
+    (await server.value(`SELECT ${USES_DATABASE_PRIVILEGES}`)) === "0";
 
 /** Does some work in a session of the applier. The account is open only for this one login. */
 export async function asApplier(

@@ -1,10 +1,10 @@
-// Changes on the old server that the replication does not carry: accounts, and programs whose definer does not come along. The follower
-// repeats them on the new cluster.
+// Changes on the old server that the replication does not carry: accounts, and programs whose definer does not come along (before 9.7,
+// all programs). The follower repeats them on the new cluster.
 
 import { log } from "../../../../../pod/log";
 import type { Both } from "../../../../../pod/backup/migration/link";
 import { accountsOf, createAccounts, grantRights } from "./accounts";
-import { asApplier } from "./applier";
+import { asApplier, refusesSchemaChanges } from "./applier";
 import { accountEntry, programEntry } from "./description";
 import {
     broughtAlong,
@@ -43,9 +43,10 @@ interface Access {
 
 export async function carryPrograms(servers: Both<Session>, isNear: IsNear, access: Access) {
     const { database } = servers.new;
-    const theirs = (await programsOf(servers.old, (each) => needsDefiner(each, database))).map(
-        (program) => broughtAlong(program, database),
-    );
+    const carriesAll = await refusesSchemaChanges(servers.new);
+    const theirs = (
+        await programsOf(servers.old, (each) => carriesAll || needsDefiner(each, database))
+    ).map((program) => broughtAlong(program, database));
     const titles = new Set(theirs.map(titleOf));
     const found = await programsOf(servers.new, (program) => titles.has(titleOf(program)));
     const ours = new Map(found.map(programEntry));

@@ -7,7 +7,7 @@ import { ORIGIN_AUTHORITY } from "../../agent/origin";
 import { lacksDeletedRow, LENIENTLY, STRICTLY } from "../deleted-twice";
 import { quoteName, quoteString } from "../../sql";
 import { onlyDatabase } from "./accounts";
-import { APPLIER } from "./applier";
+import { APPLIER, refusesSchemaChanges } from "./applier";
 import { numberOf, type Session, tolerating } from "./session";
 import type { Sessions } from "./sessions";
 import { hasReached } from "./snapshot";
@@ -163,7 +163,7 @@ function explain(stop: Stop, database: string): string {
         return `transaction ${gtid} cannot be applied (${said}): take back what was changed on the new cluster, or destroy the stack and begin again`;
     }
     return (
-        `the new cluster cannot run the statement "${beginningOf(statement)}" (${said}). Run it there as root, in words that it accepts: ` +
+        `the new cluster cannot run the statement "${beginningOf(statement)}" (${said}). Run it there in quorum sql --admin, in words that it accepts: ` +
         `USE ${quoteName(database)}; ALTER SCHEMA READ ONLY = 0; SET gtid_next='${gtid}'; <statement>; ` +
         `To skip it, write BEGIN; COMMIT in its place. To see all of it, run ${statement.query}`
     );
@@ -174,7 +174,10 @@ export type Applying = (work: (applier: Session) => Promise<void>) => Promise<vo
 
 /** Runs the statement in other words, if there are any. Resolves to what still stops the applier. */
 async function reword(sessions: Sessions, stop: Stop, applying: Applying) {
-    const run = stop.statement && (await translate(stop.statement, await sessions.both()));
+    if (!stop.statement) return stop;
+    const servers = await sessions.both();
+    const needsSession = DENIED.includes(stop.number) && (await refusesSchemaChanges(servers.new));
+    const run = await translate(stop.statement, servers, needsSession);
     if (!run) return stop;
     // With its own error it would count as a statement for another database, and be skipped.
     if (typeof run === "string") return { ...stop, number: 0, message: run };

@@ -81,9 +81,21 @@ const ABOUT_TABLES = /^(TRUNCATE|(CREATE|ALTER|DROP|RENAME) (TABLES?|(\w+ )?INDE
  */
 const AMBIGUOUS = /[\\"]|[^\t\n\r -~]|\/\*!/;
 
-/** The statement in words for the new cluster. `undefined` if it needs no other words; a reason if it cannot get them. */
-export async function translate(statement: Statement, servers: Both<Session>) {
-    if (!ABOUT_TABLES.test(outlineOf(statement))) return undefined;
+/** Other schema changes that do not depend on their session's settings. */
+const PLAIN = /^(DROP (VIEW|TRIGGER|PROCEDURE|FUNCTION|EVENT)|ALTER (DATABASE|SCHEMA))\b/i;
+
+/**
+ * The statement in words for the new cluster. `undefined` if it needs no other words; a reason if it cannot get them.
+ *
+ * @param needsSession whether the channel has refused it although a session may accept it, also in the same words.
+ */
+export async function translate(
+    statement: Statement,
+    servers: Both<Session>,
+    needsSession = false,
+) {
+    const outline = outlineOf(statement);
+    if (!ABOUT_TABLES.test(outline) && !(needsSession && PLAIN.test(outline))) return undefined;
     const reservedBy = (session: Session) =>
         session.list("SELECT word FROM information_schema.keywords WHERE reserved");
     const reserved = new Set(await reservedBy(servers.new));
@@ -99,9 +111,10 @@ export async function translate(statement: Statement, servers: Both<Session>) {
         if (isDatabase) return asBytes(quoteName(to));
         return reserved.has(token.toUpperCase()) ? quoteName(token) : token;
     });
-    if (translated === text) return undefined;
+    if (translated === text && !needsSession) return undefined;
     if (AMBIGUOUS.test(text)) {
-        return "it needs other names, but a backslash, a double quote, a versioned comment or a character beyond ASCII makes it ambiguous: read all of it first, because a text in it may run as code";
+        const need = translated === text ? "a session before MySQL 9.7" : "other names";
+        return `it needs ${need}, but a backslash, a double quote, a versioned comment or a character beyond ASCII makes it ambiguous: read all of it first, because a text in it may run as code`;
     }
     /** Runs it in a session of the applier, in the place of the old server's transaction. */
     return async (applier: Session): Promise<void> => {
