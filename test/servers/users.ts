@@ -177,7 +177,8 @@ export class Scene {
     }
 
     private specOf(config: Config) {
-        return given(this.cluster.engine).spec(JSON.parse(JSON.stringify(config)) as object);
+        const keys = JSON.parse(JSON.stringify(config)) as object;
+        return given(this.cluster.engine).spec({ replicas: 1, zones: ["a"], ...keys });
     }
 
     private job(name: "users" | "user-passwords", config: Config): Promise<Ending> {

@@ -64,7 +64,7 @@ export async function startStore(bench: Bench) {
 }
 export type ObjectStore = Awaited<ReturnType<typeof startStore>>;
 
-/** What Quorum's membership job creates. */
+/** What Quorum's membership job creates. MySQL's accounts are those before the start statements, so there is no applier. */
 function accountsOf(cluster: LocalCluster): string {
     const of = (account: string) => `'${cluster.password(account)}'`;
     if (cluster.engine.name === "mongodb") {
@@ -79,7 +79,7 @@ function accountsOf(cluster: LocalCluster): string {
         : `CREATE USER quorum IDENTIFIED BY ${of("admin")}, replication IDENTIFIED BY ${of("replication")},
                 clone IDENTIFIED BY ${of("clone")}, app IDENTIFIED BY ${of("app")};
             GRANT ALL ON *.* TO quorum, clone; GRANT REPLICATION SLAVE ON *.* TO replication;
-            CREATE DATABASE app; GRANT ALL ON app.* TO app;
+            REVOKE SERVICE_CONNECTION_ADMIN ON *.* FROM clone; CREATE DATABASE app; GRANT ALL ON app.* TO app;
             ALTER USER root@localhost IDENTIFIED BY ${of("root")};`;
 }
 

@@ -226,7 +226,7 @@ export class LocalCluster {
 
     /** The database's image: the sandbox's default, unless the specification names another one of the sandbox. */
     public get image() {
-        return recipeOfImage(this.spec.image ?? "") ?? recipeFor(this.engine.name)!;
+        return recipeOfImage(this.spec.image) ?? recipeFor(this.engine.name)!;
     }
 
     /** Starts a pod of the backup program. Its work folder is the member's disk for the role `origin`, and a new one otherwise. */

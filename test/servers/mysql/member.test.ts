@@ -15,6 +15,7 @@ import type { MysqlJobPlan } from "../../../components/engines/mysql/pod/plans.j
 import { Bench, LocalCluster } from "../../harness/servers/pods.js";
 import { Scripts } from "../../harness/servers/scripts.js";
 import { until } from "../../harness/servers/waiting.js";
+import { given } from "../../unit/given.js";
 import { MysqlScene } from "../../unit/engines/mysql/scene.js";
 
 /** The server shows most of these values in another form. */
@@ -129,18 +130,18 @@ test("the client stores text as the application reads it", async () => {
     await root.query("DROP TABLE app.names");
 });
 
-test("root can log in on a member only, through the member's own socket", async () => {
+test("the administrator can log in on a member only", async () => {
     const command = script(
         "client.sh",
         "--admin",
         "--skip-column-names",
         "--execute",
-        "SELECT USER()",
+        "SELECT CURRENT_USER()",
     );
     const beside = { "/run/mysqld": dirname(sockets.get(cluster)!) };
     expect(await scripts.run({ command }, beside)).toEqual({
         exitCode: 0,
-        output: "root@localhost\n",
+        output: "quorum_admin@%\n",
     });
     const elsewhere = await scripts.run({ command });
     expect(elsewhere.exitCode).toBe(1);
@@ -325,7 +326,8 @@ test("a value that the server changes at its start fails the update, and the clu
     await admin.query("SET GLOBAL innodb_io_capacity = 500");
     expect(await update()).toContain("has other settings: innodb_io_capacity is '500'");
     // The update of other settings has not reached this member yet.
-    const { facts } = updated({ ...settings, innodb_io_capacity: "2000" });
+    const next = { ...settings, innodb_io_capacity: "2000" };
+    const facts = given(mysql).facts({ ...other.spec, settings: next });
     expect(await update(facts)).toContain(`${name} has not restarted with quorum:settings`);
     admin.destroy();
 });

@@ -18,7 +18,7 @@ describe("the patterns of the applier's databases", () => {
         expect(name).not.toMatch(new RegExp(`^(${source})$`, "i"));
     });
 
-    test("cover every other name that the configuration accepts", () => {
+    test("cover every other name that the configuration accepts", async () => {
         const covered = new RegExp(`^(${source})$`);
         const near = fc.stringMatching(/^[msq][yu][so]?[qr]?[lu]?m?_?$/);
         const names = fc.oneof(near, fc.stringMatching(/^[a-z][a-z0-9_]{0,7}$/));
@@ -26,7 +26,7 @@ describe("the patterns of the applier's databases", () => {
             names,
             (name) => covered.test(name) !== PROTECTED.includes(name),
         );
-        fc.assert(property, { numRuns: 5000 });
+        await fc.assert(property, { numRuns: 5000 });
     });
 });
 
