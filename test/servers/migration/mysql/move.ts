@@ -8,6 +8,7 @@ import type { Sql } from "../../../../components/engines/mysql/pod/sql.js";
 import { tendEvents } from "../../../../components/engines/mysql/pod/agent/events.js";
 import { layOriginAuthority } from "../../../../components/engines/mysql/pod/agent/origin.js";
 import { MysqlLink } from "../../../../components/engines/mysql/pod/backup/migration/link.js";
+import { startStatements } from "../../../../components/engines/mysql/pod/start-statements.js";
 import { mysql } from "../../../../components/engines/mysql/mysql.js";
 import { SYSTEM_CLOCK } from "../../../../components/pod/wait.js";
 import { freePort } from "../../../../sandbox/cluster/bare-control-plane.js";
@@ -66,6 +67,7 @@ export class Move extends AnyMove<MysqlLink> {
             "--group-replication-communication-stack=XCOM",
             `--group-replication-local-address=127.0.0.1:${await freePort()}`,
         );
+        await this.member.run(startStatements("shop"));
         await this.member.run(
             `SET GLOBAL group_replication_bootstrap_group=ON; START GROUP_REPLICATION`,
         );

@@ -168,7 +168,7 @@ test("leaves the accounts their passwords and rights, and the application the bi
     await expect(api("INSERT INTO big (id) VALUES (2)")).rejects.toThrow(/denied/);
     const guarded =
         "SELECT user FROM mysql.global_grants WHERE priv = 'SYSTEM_USER' AND host = '%'";
-    expect(await move.ask("new", guarded)).toEqual([["quorum"]]);
+    expect(await move.ask("new", guarded)).toEqual([["clone"], ["quorum"], ["replication"]]);
 });
 
 test("gives a new row the same defaults", async () => {

@@ -9,12 +9,13 @@ import { accountEntry, programEntry } from "./description";
 import {
     broughtAlong,
     createPrograms,
+    DEADLOCK,
     isTrigger,
     needsDefiner,
     programsOf,
     titleOf,
 } from "./programs";
-import type { Login, Session } from "./session";
+import { type Login, type Session, tolerating } from "./session";
 
 /** Waits a moment until the new cluster has the tables that the old server has now. False if it is too far behind. */
 type IsNear = () => Promise<boolean>;
@@ -48,7 +49,10 @@ export async function carryPrograms(servers: Both<Session>, isNear: IsNear, acce
         await programsOf(servers.old, (each) => carriesAll || needsDefiner(each, database))
     ).map((program) => broughtAlong(program, database));
     const titles = new Set(theirs.map(titleOf));
-    const found = await programsOf(servers.new, (program) => titles.has(titleOf(program)));
+    const read = () => programsOf(servers.new, (program) => titles.has(titleOf(program)));
+    // The channel may be applying a statement. The next round reads the programs again.
+    const found = await read().catch(tolerating(DEADLOCK));
+    if (!found) return;
     const ours = new Map(found.map(programEntry));
     const changed = theirs.filter((program) => {
         const [key, value] = programEntry(program);

@@ -60,6 +60,9 @@ export async function namesOf(session: Session) {
         }));
 }
 
+/** The server may end SHOW CREATE TRIGGER in this way while ALTER SCHEMA runs [seen: 9.7.4]. */
+export const DEADLOCK = 1213;
+
 export async function programsOf(
     session: Session,
     wanted: (program: Pick<Program, "kind" | "name" | "definer">) => boolean = () => true,
@@ -72,7 +75,7 @@ export async function programsOf(
         const [row] = await session
             .bytes(`SHOW CREATE ${kind} ${quoteName(name)}`)
             .catch((error: unknown) => {
-                if (numberOf(error) === 0) throw error;
+                if ([0, DEADLOCK].includes(numberOf(error))) throw error;
                 throw new Error(
                     `${titleOf(program)} cannot be read (${messageOf(error)}): GRANT EXECUTE on the database, or correct it`,
                 );
