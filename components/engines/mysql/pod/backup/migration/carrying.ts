@@ -1,20 +1,21 @@
-// Changes on the old server that the replication does not carry: accounts, and programs whose definer does not come along. The follower
-// repeats them on the new cluster.
+// Changes on the old server that the replication does not carry: accounts, and programs whose definer does not come along (before 9.7,
+// all programs). The follower repeats them on the new cluster.
 
 import { log } from "../../../../../pod/log";
 import type { Both } from "../../../../../pod/backup/migration/link";
 import { accountsOf, createAccounts, grantRights } from "./accounts";
-import { asApplier } from "./applier";
+import { asApplier, refusesSchemaChanges } from "./applier";
 import { accountEntry, programEntry } from "./description";
 import {
     broughtAlong,
     createPrograms,
+    DEADLOCK,
     isTrigger,
     needsDefiner,
     programsOf,
     titleOf,
 } from "./programs";
-import type { Login, Session } from "./session";
+import { type Login, type Session, tolerating } from "./session";
 
 /** Waits a moment until the new cluster has the tables that the old server has now. False if it is too far behind. */
 type IsNear = () => Promise<boolean>;
@@ -43,11 +44,15 @@ interface Access {
 
 export async function carryPrograms(servers: Both<Session>, isNear: IsNear, access: Access) {
     const { database } = servers.new;
-    const theirs = (await programsOf(servers.old, (each) => needsDefiner(each, database))).map(
-        (program) => broughtAlong(program, database),
-    );
+    const carriesAll = await refusesSchemaChanges(servers.new);
+    const theirs = (
+        await programsOf(servers.old, (each) => carriesAll || needsDefiner(each, database))
+    ).map((program) => broughtAlong(program, database));
     const titles = new Set(theirs.map(titleOf));
-    const found = await programsOf(servers.new, (program) => titles.has(titleOf(program)));
+    const read = () => programsOf(servers.new, (program) => titles.has(titleOf(program)));
+    // The channel may be applying a statement. The next round reads the programs again.
+    const found = await read().catch(tolerating(DEADLOCK));
+    if (!found) return;
     const ours = new Map(found.map(programEntry));
     const changed = theirs.filter((program) => {
         const [key, value] = programEntry(program);
