@@ -115,6 +115,7 @@ function specOf(engine: EngineName, over: object): ClusterSpecInput | undefined 
     const input = {
         name: "orders",
         engine,
+        ...(engine === "mysql" && { allowChanges: ["trust:server,users,kine"] }),
         ...Object.fromEntries(named.filter(([, value]) => value !== undefined)),
     } as ClusterSpecInput;
     try {
@@ -159,7 +160,10 @@ function allowed(old: ClusterSpecInput, wanted: ClusterSpecInput): ClusterSpecIn
     const allowChanges = refused.flatMap(({ override }) => override ?? []);
     return allowChanges.length < refused.length
         ? undefined
-        : { ...wanted, allowChanges: [...new Set(allowChanges)] };
+        : {
+              ...wanted,
+              allowChanges: [...new Set([...(wanted.allowChanges ?? []), ...allowChanges])],
+          };
 }
 
 /** Pulumi's names of the members. They begin with the component's name, and not with the cluster's name. */
