@@ -8,7 +8,7 @@ export const sql = (journey: Journey, member: string, statements: string): Promi
     journey.admin(member, "--batch", "--skip-column-names", "--execute", statements);
 
 /** Runs statements with all privileges. */
-const asRoot = (journey: Journey, member: string, statements: string): Promise<string> =>
+export const asRoot = (journey: Journey, member: string, statements: string): Promise<string> =>
     journey.admin(member, "--root", "--execute", `SET transaction_read_only = OFF; ${statements}`);
 
 /** Waits until a member gives this answer to a query. */

@@ -5,7 +5,7 @@ import { NO_MICROMAMBA } from "../../harness/lacks.js";
 import { journey, type Step } from "../../harness/pods/journey.js";
 import { mysqlAsync } from "../../harness/pods/subjects.js";
 import { handoverWithLock, primaryAtRest } from "../mysql/async-steps.js";
-import { sql } from "../mysql/steps.js";
+import { asRoot, sql } from "../mysql/steps.js";
 import { LONGEST_HAND_OVER } from "../steps/restarts.js";
 
 const NEXT = { image: mysqlAsync.image, version: mysqlAsync.config["version"] };
@@ -33,7 +33,7 @@ const nextSeries: Step = {
         const primary = await primaryAtRest(journey);
         const replica = (await journey.followers())[0]!;
         await sql(journey, primary, OLD_CODE);
-        await sql(journey, replica, "SET PERSIST temptable_use_mmap = OFF");
+        await asRoot(journey, replica, "SET PERSIST temptable_use_mmap = OFF");
         const before = await journey.everything();
         const { exitCode, output } = await journey.attempt(NEXT);
         expect(exitCode).not.toBe(0);
@@ -49,7 +49,7 @@ const nextSeries: Step = {
         }
         expect(await journey.everything()).toEqual(before);
 
-        await sql(journey, replica, "RESET PERSIST temptable_use_mmap");
+        await asRoot(journey, replica, "RESET PERSIST temptable_use_mmap");
         await sql(journey, primary, REMEDIES);
         await journey.check();
         await journey.up({ ...NEXT, settings: {}, allowChanges: [] });

@@ -14,6 +14,9 @@ export const FOR_MACHINES =
 /** The account of the members' applier, and of `quorum sql --admin` (applier.ts). */
 export const ADMIN_USER = "quorum_admin";
 
+/** For a remedy that the administrator's account may not run. */
+export const AS_ROOT = "with all privileges (docs/engines/mysql-accounts.md)";
+
 /** The account that applies the changes of a migration (backup/migration/applier.ts). */
 export const APPLIER_USER = "quorum_origin";
 

@@ -4,6 +4,7 @@
 import type { UpgradeCheckJob } from "../../../../pod/jobs/verbs";
 import { union } from "../../../../pod/record";
 import { compareSeries, seriesOf } from "../../../../specification/series";
+import { AS_ROOT } from "../accounts";
 import { errorNumber, quoteName, quoteString, type Sql } from "../sql";
 import { textsOf } from "../queries";
 import type { Servers } from "../servers";
@@ -73,7 +74,7 @@ async function removedPlugins(old: Sql, next: Next, member: string): Promise<str
     const lacking = plugins.map(({ name }) => name).filter((name) => !present.includes(name));
     if (lacking.length === 0) return [];
     return [
-        `MySQL ${next.series} lacks plugins that ${member} has: ${next.list(lacking)}. Run UNINSTALL PLUGIN with each name on the primary. Then copy each replica again that has them (docs/engines/mysql.md, recipes).`,
+        `MySQL ${next.series} lacks plugins that ${member} has: ${next.list(lacking)}. Run UNINSTALL PLUGIN with each name on the primary, ${AS_ROOT}. Then copy each replica again that has them (docs/engines/mysql.md, recipes).`,
     ];
 }
 
@@ -88,7 +89,7 @@ async function removedSettings(old: Sql, next: Next, member: string): Promise<st
     if (removed.length === 0) return [];
     return [
         `MySQL ${next.series} has removed settings that SET PERSIST has set on ${member}: ${next.list(removed)}. ` +
-            `Run RESET PERSIST with each name on ${member}.`,
+            `Run RESET PERSIST with each name on ${member}, ${AS_ROOT}.`,
     ];
 }
 

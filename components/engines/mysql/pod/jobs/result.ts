@@ -1,6 +1,7 @@
 // What the last job of an update compares on MySQL, beside the users.
 
 import type { ResultJob, ResultVerbs } from "../../../../pod/jobs/verbs";
+import { AS_ROOT } from "../accounts";
 import type { Settings } from "../plans";
 import type { Servers } from "../servers";
 import { differencesOf, persistedOf, wasStartedWith } from "../settings";
@@ -18,9 +19,9 @@ export const resultVerbs = ({ plan }: ResultJob<Settings>, servers: Servers): Re
             const differences = await differencesOf(sql, settings);
             return [
                 persisted.length > 0 &&
-                    `SET PERSIST overrides these settings on ${member}: ${persisted.join(", ")}. Run RESET PERSIST there, and restart it`,
+                    `SET PERSIST overrides these settings on ${member}: ${persisted.join(", ")}. Run RESET PERSIST there, ${AS_ROOT}, and restart it`,
                 differences.length > 0 &&
-                    `${member} has other settings: ${differences.join("; ")}. Correct quorum:settings, or undo a SET GLOBAL`,
+                    `${member} has other settings: ${differences.join("; ")}. Correct quorum:settings, or undo a SET GLOBAL ${AS_ROOT}`,
             ].filter((sentence) => sentence !== false);
         }),
 });

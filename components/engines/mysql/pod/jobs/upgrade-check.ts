@@ -6,6 +6,7 @@ import type { UpgradeCheckJob, UpgradeCheckVerbs } from "../../../../pod/jobs/ve
 import { Refused } from "../../../../pod/log";
 import { isFormed, union } from "../../../../pod/record";
 import { CommandError } from "../../../../pod/runner";
+import { AS_ROOT } from "../accounts";
 import { errorNumber, quoteString } from "../sql";
 import type { MysqlJobPlan } from "../plans";
 import type { Servers } from "../servers";
@@ -142,6 +143,6 @@ async function persistedSettings({ plan, record }: Check, servers: Servers): Pro
         .map(
             ([member, names]) =>
                 `${member} would ignore quorum:settings for ${names.join(", ")}, which SET PERSIST has set there. ` +
-                `Run RESET PERSIST with each name on ${member}.`,
+                `Run RESET PERSIST with each name on ${member}, ${AS_ROOT}.`,
         );
 }
