@@ -15,6 +15,7 @@ import {
     postgresql,
     RESERVED_CONNECTIONS,
 } from "../../../components/engines/postgresql/postgresql.js";
+import { messageOf } from "../../../components/pod/log.js";
 import { CommandError, type Runner } from "../../../components/pod/runner.js";
 import { Bench, LocalCluster } from "../../harness/servers/pods.js";
 import { Scripts } from "../../harness/servers/scripts.js";
@@ -213,7 +214,7 @@ describe("while the application holds every connection,", () => {
     test("the archive's client logs in", async () => {
         const run = async (command: string[], { input }: { input: string }) =>
             server.execute(command, input).catch((error: unknown) => {
-                throw new CommandError(String(error), 2, "", String(error));
+                throw new CommandError(messageOf(error), 2, "", messageOf(error));
             });
         const as = `host=${cluster.address} dbname=postgres user=replication password=${cluster.password("replication")}`;
         setTimeout(await crowd(), 2000);

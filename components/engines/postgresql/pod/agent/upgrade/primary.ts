@@ -161,9 +161,8 @@ async function confirm(attempt: Attempt, before: Before, seconds: number): Promi
         throw new Refused(
             `roles have new rights: ${gained.join(", ")}. An owner of a database may have planted code for that: find it first (SECURITY.md)`,
         );
-    const ask = (database: string, text: string) => server.names(database, text, seconds);
-    await before.restoreOwners(ask);
-    const hidden = await hideStale(ask);
+    await before.restoreOwners((database, text) => server.names(database, text, SILENT_SECONDS));
+    const hidden = await hideStale((database, text) => server.names(database, text, seconds));
     await server.run(SILENT_SECONDS, ["SET synchronous_commit = remote_apply", marking(hidden)]);
     await attempt.stopPrograms();
     return hidden;

@@ -76,6 +76,8 @@ async function startStandby(attempt: Attempt): Promise<void> {
         `host=${pod.hostOf(attempt.upgrade.primary)} user=replication application_name=${podOf(name)}`,
         `passfile=${tools.file("pgpass", passwords)} channel_binding=require`,
         `sslmode=verify-full sslrootcert=${pod.paths.certificates}/ca.crt`,
+        // The server has the superuser's PGOPTIONS, which the primary refuses from this user.
+        "options=''",
     ];
     await attempt.startServer(tools, attempt.next, {
         ...{ listen_addresses: "", hot_standby: "off" },
