@@ -140,9 +140,9 @@ describe("a load balancer for each member", () => {
         expect(planned.exitCode).toBe(0);
         // A first update has nothing to compare with, but it prints these lines, too.
         expect(planned.messages.map(({ text }) => text)).toEqual([
+            expect.stringContaining("every pod of the Kubernetes cluster may connect"),
             "orders: the members can be reached from outside of Kubernetes at load balancers, which may be on the Internet, from 192.0.2.0/24. The network policy lets every address reach the clients' ports: set quorum:access.nodeRanges to restrict it.",
             "orders: the clients' Services can be reached from outside of Kubernetes at load balancers, which may be on the Internet, from 198.51.100.0/24. The network policy lets every address reach the clients' ports: set quorum:access.nodeRanges to restrict it.",
-            expect.stringContaining("every pod of the Kubernetes cluster may connect"),
         ]);
         expect(planned.resources.filter(({ name }) => name.endsWith("-external"))).toHaveLength(3);
     });
