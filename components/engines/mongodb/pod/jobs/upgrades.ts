@@ -38,7 +38,7 @@ export function upgradeCheckVerbs(
         if (lag === undefined) return "is not PRIMARY or SECONDARY";
         if (lag < CATCH_UP_SECONDS) return undefined;
         const own = (await set.config(member)).members.find((each) => nameOf(each) === member);
-        const isDelayed = Number(own && Reflect.get(own, "secondaryDelaySecs")) > 0;
+        const isDelayed = (own?.secondaryDelaySecs ?? 0) > 0;
         return `is ${lag} s behind the primary${isDelayed ? ", as its secondaryDelaySecs asks" : ""}`;
     };
     return {

@@ -5,8 +5,8 @@ import { ATTEMPT_SECONDS, type LoginVerbs, ownServices } from "../../../../pod/a
 import type { Pod } from "../../../../pod/pod";
 import { networkOf, withSession } from "../network";
 import { Pooler } from "../pooler";
+import { WRONG_PASSWORD } from "../session";
 
-const INVALID_PASSWORD = "28P01";
 const INVALID_AUTHORIZATION = "28000";
 /** PgBouncer has one code for all of its errors. */
 const REFUSED_BY_POOLER = /^(SASL|password) authentication failed/;
@@ -40,7 +40,7 @@ export function loginVerbs(pod: Pod): LoginVerbs {
         causeOf(error) {
             const { severity, code, routine, message } = error as ServerError;
             if (severity === undefined) return "network";
-            if (code === INVALID_PASSWORD || REFUSED_BY_POOLER.test(message)) return "password";
+            if (code === WRONG_PASSWORD || REFUSED_BY_POOLER.test(message)) return "password";
             // A missing line of pg_hba.conf has the same code as NOLOGIN, and the text depends on `lc_messages`.
             const isLocked =
                 code === INVALID_AUTHORIZATION && routine === "InitializeSessionUserId";

@@ -7,10 +7,8 @@ import type { RotationJob } from "../../../../pod/jobs/verbs";
 import { onCode, Refused } from "../../../../pod/log";
 import { verifiedLogin } from "../members";
 import { identityOf, type Network, withSession } from "../network";
-import type { Session } from "../session";
+import { type Session, WRONG_PASSWORD } from "../session";
 import { lockOnRoles } from "./users/verbs";
-
-const WRONG_PASSWORD = "28P01";
 
 export async function rotate(job: RotationJob, passwords: Passwords, network: Network) {
     const { pod } = job;
