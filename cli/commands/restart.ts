@@ -1,7 +1,7 @@
 // `quorum restart`: replaces the members' pods one by one, the primary last. Each member hands over by itself before it stops.
 
 import { podOf } from "../../components/plan/names";
-import { newsOf, whyNotStop } from "../../components/pod/stops";
+import { newsOf, standingIn, whyNotStop } from "../../components/pod/stops";
 import { SYSTEM_CLOCK, waitFor } from "../../components/pod/wait";
 import type { Cluster } from "../clusters";
 import { Failure } from "../failure";
@@ -92,9 +92,10 @@ function nextOf({ members }: Situation, waiting: ReadonlySet<string>): Member {
 
 /** The check of every planned stop. The restart of a member that is down is a repair, and waits only for that member's own work. */
 function whyNotYet({ members }: Situation, next: Member, hasWaited: boolean): string | undefined {
-    const standings = (isUp(next) ? members : [next]).flatMap(({ name, report }) =>
-        report?.standing ? [[name, report.standing] as const] : [],
-    );
+    const standings = (isUp(next) ? members : [next]).flatMap(({ name, report }) => {
+        const standing = report && standingIn(report);
+        return standing ? [[name, standing] as const] : [];
+    });
     // After its work, a member needs some time to catch up.
     const behind = members.filter((each) => hasWaited && each !== next && !isUp(each));
     const why =

@@ -100,16 +100,17 @@ export function refusalOfStop(
 }
 
 /**
- * The standings in the ConfigMap with the reports, without those that are out of date. A primary that reports none still needs a successor.
+ * The standings in the ConfigMap with the reports, without those that are out of date.
  *
  * @param now in milliseconds since 1970.
  */
 export function standingsIn(reports: Readonly<Record<string, string>>, now: number): Standings {
     const entries = Object.entries(reports).flatMap(([member, json]) => {
         try {
-            const { at, server, standing = withoutWork(server) } = JSON.parse(json) as Report;
-            const isCurrent = now - Date.parse(at) <= STALE_SECONDS * 1000;
-            return isCurrent && standing ? [[member, checked(standing)] as const] : [];
+            const report = JSON.parse(json) as Report;
+            const standing = standingIn(report);
+            const isCurrent = now - Date.parse(report.at) <= STALE_SECONDS * 1000;
+            return isCurrent && standing ? [[member, standing] as const] : [];
         } catch {
             return [];
         }
@@ -117,10 +118,12 @@ export function standingsIn(reports: Readonly<Record<string, string>>, now: numb
     return new Map(entries);
 }
 
-const withoutWork = (server: Report["server"]): Standing | undefined =>
-    server?.role === "primary" || server?.role === "replica"
-        ? { role: server.role, work: [] }
-        : undefined;
+/** A primary that reports no standing still needs a successor. */
+export function standingIn({ standing, server }: Report): Standing | undefined {
+    if (standing) return checked(standing);
+    const role = server?.role;
+    return role === "primary" || role === "replica" ? { role, work: [] } : undefined;
+}
 
 /** Every member may write every report, so its texts get no control characters into a terminal. */
 function checked({ role, work, delay, mayBeChosen }: Standing): Standing {

@@ -210,6 +210,17 @@ describe("restart", () => {
         expect(await restarted(api, B)).toEqual([B]);
     });
 
+    test("waits for a successor, also if the primary reports no work", async () => {
+        const api = await ApiServer.start();
+        const standing = { role: "replica", work: [], delay: "is 40 s behind" } as const;
+        for (const name of [B, C]) api.scene.of(name).report = { standing };
+        const stop = { member: A, timeout: 4 };
+        await expect(
+            restart(await Kubernetes.open(api), ORDERS, stop, QUIET, new TestClock()),
+        ).rejects.toThrow(`writes would wait for the next primary: ${B} is 40 s behind`);
+        expect(api.changes).toEqual([]);
+    });
+
     const PAUSED = {
         what: "Patroni is paused",
         remedy: "Resume it",
