@@ -2,9 +2,8 @@
 
 import type * as k8s from "@pulumi/kubernetes";
 import type { Credential, Engine } from "../engines/engine";
+import { SERVERS } from "../pod/credentials";
 
-/** Prefix of the keys with the servers' passwords (pod/jobs/passwords.ts). */
-export const SERVERS = "servers.";
 /** Folder within the mounted passwords. It has each KEY as people may have edited it. */
 const WRITTEN = "written";
 

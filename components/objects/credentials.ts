@@ -14,7 +14,8 @@ import { objectNames } from "../plan/names";
 import type { Engine } from "../engines/engine";
 import type { StoredResource } from "../running/state";
 import type { Cluster } from "./cluster";
-import { keysOf, SERVERS } from "./credentials-volume";
+import { SERVERS } from "../pod/credentials";
+import { keysOf } from "./credentials-volume";
 import { isKept } from "./namespace";
 import type { Vault } from "./platform";
 

@@ -3,6 +3,7 @@
 
 import { allowance, allowedBy } from "../../specification/allowances";
 import type { Problem } from "../../specification/problems";
+import { compareSeries, seriesOf } from "../../specification/series";
 import type { CompleteSpec } from "../../specification/spec";
 
 const SHARED =
@@ -11,10 +12,9 @@ const UNLIMITED =
     "lets every user gain all rights on replicas and in restores (SECURITY.md). Use MySQL 9.7 or newer. If you trust your users with the server";
 
 /** Whether replicas and restores apply the log with few privileges (pod/applier.ts). */
-function hasLimitedApplier({ version, settings }: CompleteSpec): boolean {
-    const [major = 0, minor = 0] = version.split(".").map(Number);
-    return major * 100 + minor >= 907 || /^(on|1|true)$/i.test(settings?.["partial_revokes"] ?? "");
-}
+const hasLimitedApplier = ({ version, settings }: CompleteSpec): boolean =>
+    compareSeries(seriesOf(version), "9.7") >= 0 ||
+    /^(on|1|true)$/i.test(settings?.["partial_revokes"] ?? "");
 
 /** Refuses users that could gain rights, until the stack says that they are trusted with these. */
 export function trustProblems(spec: CompleteSpec): Problem[] {

@@ -1,6 +1,7 @@
 // A running database cluster, as its clients see it: addresses, passwords, and the CA. It is this pod's own cluster, or the origin of a
 // copy.
 
+import { passwordIn } from "../credentials";
 import { objectNames } from "../../plan/names";
 import { decoded, type Kubernetes } from "../kubernetes";
 import type { Pod } from "../pod";
@@ -64,10 +65,7 @@ export class Cluster {
     /** Returns the passwords that the servers have now, by account: `admin`, `app`, or MongoDB's `keyfile` (objects/credentials.ts). */
     public async passwords(): Promise<(account: string) => string> {
         const secret = decoded(await this.kubernetes.getOrLast("secrets", this.names.credentials));
-        return (account) =>
-            secret[`servers.${account}-password`] ??
-            secret[`${account}-password`] ??
-            secret[account]!;
+        return (account) => passwordIn(secret, account) ?? secret[account]!;
     }
 
     /** How much of its disk a member uses, by its own report. */

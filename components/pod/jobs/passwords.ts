@@ -4,6 +4,7 @@
 // `rotated` has the number for which the passwords were made. One write changes all of them, so a job that died can run again.
 
 import { randomInt } from "node:crypto";
+import { SERVERS } from "../credentials";
 import { decoded, encoded, type KubernetesObject } from "../kubernetes";
 import { keepSecret } from "../log";
 import type { RotationPlan } from "../plans";
@@ -40,7 +41,7 @@ export class Passwords {
 
     /** The passwords that pods and applications get. */
     public get current(): PasswordSet {
-        const passwords = this.stored("servers.");
+        const passwords = this.stored(SERVERS);
         if (!passwords)
             throw new Error(
                 `Secret ${this.job.pod.names.credentials} lacks a password: put it back from your copy of the Secret`,
@@ -74,7 +75,7 @@ export class Passwords {
     public storeCurrent(passwords: PasswordSet): Promise<void> {
         return this.write({
             ...passwords,
-            ...prefixed("servers.", passwords),
+            ...prefixed(SERVERS, passwords),
             ...Object.fromEntries(Object.keys(passwords).map((key) => [`next-${key}`, undefined])),
             rotated: this.job.plan.number,
         });

@@ -30,6 +30,12 @@ export function errorNumber(error: unknown): number | undefined {
     return errno !== undefined && errno > 0 ? errno : undefined;
 }
 
+export const ACCOUNT_LOCKED = 3118;
+
+/** Whether the account is locked, or its password has expired. The server finds both only after it has accepted the password. */
+export const isShutOut = (error: unknown): boolean =>
+    [ACCOUNT_LOCKED, 1820, 1862].includes(errorNumber(error)!);
+
 /** One connection of the driver. A statement that exceeds its time limit ends it. */
 export abstract class DriverConnection {
     private readonly driver: Connection;

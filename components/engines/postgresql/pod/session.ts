@@ -7,8 +7,6 @@ import { logOut, newClient } from "./sql";
 
 const CONNECT_SECONDS = 5;
 
-/** The code of a login that finds all connections in use. The server has accepted the password by then. */
-export const TOO_MANY_CONNECTIONS = "53300";
 /** The code of a login whose password the server refuses. */
 export const WRONG_PASSWORD = "28P01";
 

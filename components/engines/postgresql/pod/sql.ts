@@ -6,6 +6,9 @@ import { CommandError, type Runner, type RunOptions } from "../../../pod/runner"
 import { sleep, SYSTEM_CLOCK } from "../../../pod/wait";
 import { SESSION_OPTIONS } from "./session-options";
 
+/** The code of a login that finds all connections in use. The server has accepted the password by then. */
+export const TOO_MANY_CONNECTIONS = "53300";
+
 /** The name of a role, a database or another object. */
 export const quoteName = (name: string): string => pg.escapeIdentifier(name);
 
@@ -50,7 +53,7 @@ export async function whileCrowded<T>(logIn: () => Promise<T>, seconds = Infinit
             ? /^psql: error: connection to server .*(too many clients|slots are reserved)/m.test(
                   error.errors,
               )
-            : (error as { code?: string }).code === "53300";
+            : (error as { code?: string }).code === TOO_MANY_CONNECTIONS;
     const end = SYSTEM_CLOCK.now() + Math.min(seconds, CROWDED.seconds);
     for (;;) {
         try {

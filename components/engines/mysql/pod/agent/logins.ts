@@ -5,9 +5,7 @@ import type { Pod } from "../../../../pod/pod";
 import { NETWORK } from "../connection";
 import { SQL_PORT } from "../plans";
 import { isDenied } from "../servers";
-import { errorNumber } from "../sql";
-
-const ACCOUNT_LOCKED = 3118;
+import { ACCOUNT_LOCKED, errorNumber } from "../sql";
 
 export const loginVerbs = (pod: Pod): LoginVerbs => ({
     services: () => Promise.resolve(ownServices(pod.cluster)),

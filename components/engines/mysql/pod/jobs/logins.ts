@@ -2,7 +2,7 @@
 
 import type { NewPassword } from "../../../../pod/jobs/verbs";
 import { FOR_MACHINES, ifPasswordIsEmpty } from "../accounts";
-import { errorNumber, quoteString } from "../sql";
+import { isShutOut, quoteString } from "../sql";
 import { type Servers, WRITE_SERVICE } from "../servers";
 
 /** Not the account's own comment: every user can change that, together with its password [measured: MySQL 9.7.4]. */
@@ -10,17 +10,11 @@ export const NOTES = `CREATE TABLE IF NOT EXISTS quorum.users (name VARCHAR(32) 
 
 export const accountOf = (user: string): string => `${quoteString(user)}@'%'`;
 
-/** The errors of a locked account and of an expired password. The server finds both only after it has accepted the password. */
-const SHUT_OUT: readonly unknown[] = [3118, 1862];
-
 const hasPassword = (servers: Servers, user: string, password: string): Promise<boolean> =>
     servers
         .as({ user, password })
         .acceptsLogin(WRITE_SERVICE)
-        .catch(
-            (error: unknown) =>
-                SHUT_OUT.includes(errorNumber(error)) || Promise.reject(error as Error),
-        );
+        .catch((error: unknown) => isShutOut(error) || Promise.reject(error as Error));
 
 /** Whether mysql.user has the account, and its row meets a condition. */
 export async function isAccount(

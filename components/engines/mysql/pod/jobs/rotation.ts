@@ -7,7 +7,7 @@ import type { RotationJob } from "../../../../pod/jobs/verbs";
 import { union } from "../../../../pod/record";
 import { ADMIN_USER, ifPasswordIsEmpty } from "../accounts";
 import type { Login } from "../connection";
-import { errorNumber, quoteString, type Sql } from "../sql";
+import { isShutOut, quoteString, type Sql } from "../sql";
 import { catchUp, onThisServer } from "../statements";
 import { serverOf, textsOf } from "../queries";
 import { type Servers, WRITE_SERVICE } from "../servers";
@@ -19,8 +19,6 @@ WHERE channel_name IN ('', 'group_replication_recovery') AND user_password <> ''
 const RETAIN = "RETAIN CURRENT PASSWORD";
 /** The time limit of one wait in a server, in seconds. */
 const WAIT_SECONDS = 5;
-/** A server gives these errors only after it has accepted the password: it has expired, or the account is locked. */
-const AFTER_PASSWORD = [1820, 1862, 3118];
 
 export async function rotate(
     job: RotationJob,
@@ -87,7 +85,7 @@ async function alterApplication(sql: Sql, servers: Servers, login: Login): Promi
         .as(login)
         .acceptsLogin(WRITE_SERVICE)
         .catch((error: unknown) => {
-            if (AFTER_PASSWORD.includes(errorNumber(error)!)) return true;
+            if (isShutOut(error)) return true;
             throw error;
         });
     if (isChanged) return;

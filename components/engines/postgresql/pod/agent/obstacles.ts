@@ -15,12 +15,11 @@ import type { Observation } from "../../../../pod/report";
 import { isOfOtherPassword } from "../accounts";
 import { dataDirectoryOn, type PatroniSettings } from "../plans";
 import type { Session } from "../session";
-import { quoteName } from "../sql";
+import { quoteName, TOO_MANY_CONNECTIONS } from "../sql";
 import type { Context } from "./context";
 import { CONTAINER, patronictl, RECEIVER_HANGS, settingText } from "./observe";
 
 const READ_ONLY = "default_transaction_read_only";
-const TOO_MANY_CONNECTIONS = "53300";
 /** In a rotation, the kubelet may take two minutes to mount the passwords that the server already has. */
 const MOUNT_SECONDS = 180;
 

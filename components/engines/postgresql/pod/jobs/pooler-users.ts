@@ -5,13 +5,14 @@
 
 import { readFileSync, renameSync, writeFileSync } from "node:fs";
 import { dirname } from "node:path";
+import { passwordIn } from "../../../../pod/credentials";
 import { decoded } from "../../../../pod/kubernetes";
 import { keepSecret, messageOf, onCode, RoundLog } from "../../../../pod/log";
 import type { Pod } from "../../../../pod/pod";
 import { ADMIN, verifierOf } from "../accounts";
 import { type Network, withSession } from "../network";
 import { POOLER_PORTS } from "../plans";
-import { TOO_MANY_CONNECTIONS } from "../session";
+import { TOO_MANY_CONNECTIONS } from "../sql";
 
 const ROUND_SECONDS = 2;
 /** The most logins in one round. A single user may be locked, or may have changed its password. */
@@ -98,11 +99,11 @@ async function logIn(pod: Pod, network: Network, user: string, password: string)
     await withSession(network, login, () => Promise.resolve()).catch(onCode(TOO_MANY_CONNECTIONS));
 }
 
-/** Reads the Secret itself, because a mounted copy can be two minutes late. People may edit the keys without `servers.`. */
+/** Reads the Secret itself, because a mounted copy can be two minutes late. */
 async function credentialsOf({ home, names }: Pod) {
     const values = decoded(await home.get("secrets", names.credentials));
     return (account: string) => {
-        const password = values[`servers.${account}-password`] ?? values[`${account}-password`];
+        const password = passwordIn(values, account);
         if (password) return keepSecret(password.trimEnd());
         throw new Error(`Secret ${names.credentials} lacks ${account}-password`);
     };
