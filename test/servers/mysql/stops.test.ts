@@ -12,6 +12,7 @@ import {
     using,
 } from "../../../components/engines/mysql/pod/connection.js";
 import { serverOf } from "../../../components/engines/mysql/pod/queries.js";
+import { openTransactionsOf } from "../../../components/engines/mysql/pod/sessions.js";
 import { runAll, type Sql } from "../../../components/engines/mysql/pod/sql.js";
 import { standingOf } from "../../../components/engines/mysql/pod/standing.js";
 import { stop } from "../../../components/pod/agent/main.js";
@@ -151,6 +152,27 @@ test("a primary that is told to stop ends a schema change that the replica could
     expect(gap).toBeLessThan(3);
     expect(log).toContain("the schema change of app.large is ended");
     expect(await altering).toContain("Query execution was interrupted");
+    expect(await primary()).not.toBe(leader);
+});
+
+test("a primary that is told to stop ends long transactions, and holds no other write back for them", async () => {
+    const leader = await primary();
+    await caughtUp(leader === A ? B : A);
+    const open = (...statements: string[]) =>
+        run(leader, "BEGIN", ...statements).then(() => "committed", String);
+    const old = open("UPDATE app.orders SET text = 'x' WHERE id = 1", "DO SLEEP(25)", "COMMIT");
+    await soon(() => on(leader, openTransactionsOf)).toHaveLength(1);
+    const young = open(
+        "SELECT * FROM app.orders WHERE id = 2 FOR UPDATE",
+        "DO SLEEP(25)",
+        "COMMIT",
+    );
+    let log = "";
+    expect(await longestGap(write, async () => (log = await preStop(leader)))).toBeLessThan(3);
+    expect(log).toMatch(
+        /the transaction of root@localhost \(connection \d+, open for \d+ s\) is ended/,
+    );
+    expect([await old, await young]).not.toContain("committed");
     expect(await primary()).not.toBe(leader);
 });
 

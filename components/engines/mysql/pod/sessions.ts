@@ -14,7 +14,7 @@ export interface Process {
     readonly Command: string;
 }
 
-const OWN_USERS = [
+export const OWN_USERS = [
     ...["root", "quorum", "replication", "clone", ADMIN_USER, APPLIER_USER],
     ...["system user", "event_scheduler"],
 ];
@@ -42,7 +42,7 @@ export async function disconnect(sql: Sql, meets: (process: Process) => boolean)
 }
 
 /** The timer counts picoseconds. A transaction that has used no table delays nothing. */
-const OPEN_TRANSACTIONS = `SELECT CONCAT(processlist_user, '@', processlist_host,
+const OPEN_TRANSACTIONS = `SELECT processlist_id AS id, CONCAT(processlist_user, '@', processlist_host,
     ' (connection ', processlist_id, ', open for ', timer_wait DIV 1e12, ' s)') AS text
 FROM performance_schema.events_transactions_current JOIN performance_schema.threads USING (thread_id)
 WHERE state = 'ACTIVE' AND timer_wait > 5e12 AND name = 'thread/sql/one_connection'
@@ -50,3 +50,13 @@ WHERE state = 'ACTIVE' AND timer_wait > 5e12 AND name = 'thread/sql/one_connecti
 
 /** The clients that have had a transaction open for more than 5 s. */
 export const openTransactionsOf = (sql: Sql): Promise<string[]> => textsOf(sql, OPEN_TRANSACTIONS);
+
+/** Disconnects these clients. Resolves to whether there were any: they count until their rollback has ended. */
+export async function endOpenTransactions(sql: Sql, log: (line: string) => void): Promise<boolean> {
+    const open = await sql<{ id: number; text: string }>(OPEN_TRANSACTIONS);
+    for (const { id, text } of open) {
+        log(`the transaction of ${text} is ended, because this member must stop`);
+        await sql(`KILL ${id}`).catch(() => undefined);
+    }
+    return open.length > 0;
+}

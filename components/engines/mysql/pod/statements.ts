@@ -86,9 +86,9 @@ export async function startGroup(sql: Sql, pod: Pod, member: string, group: stri
     );
 }
 
-/** The server ends transactions that are still open after 10 s. Without that argument it would wait for them without a limit. */
+/** The server refuses every new statement while it waits for open transactions. So it ends them after a second. */
 export const makePrimary = (id: string): string =>
-    `SELECT group_replication_set_as_primary(${quoteString(id)}, 10)`;
+    `SELECT group_replication_set_as_primary(${quoteString(id)}, 1)`;
 
 /** The statement waits for open transactions, and new ones wait for the statement. It fails after so many seconds. */
 export const closeForWrites = (sql: Sql, seconds = 10): Promise<void> =>

@@ -121,7 +121,7 @@ describe("leadership", () => {
         scene.imitation.hasNames = hasNames;
         expect((await scene.update()).hasSucceeded).toBe(true);
         expect(scene.imitation.changes).toContain(
-            `${A}: SELECT group_replication_set_as_primary('${A}', 10)`,
+            `${A}: SELECT group_replication_set_as_primary('${A}', 1)`,
         );
         expect(scene.api.record).toMatchObject({ primary: A, preferred: A, address });
     });

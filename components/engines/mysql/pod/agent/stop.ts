@@ -12,6 +12,7 @@ import { blockersOf } from "../locks";
 import { MAX_LAG_SECONDS, ROUTING_SECONDS } from "../plans";
 import { placeOf, serverOf } from "../queries";
 import { STATEMENT_SECONDS } from "../servers";
+import { endOpenTransactions } from "../sessions";
 import { endSchemaChanges, standingOf } from "../standing";
 import { isOnline, whyAway } from "../state";
 import { closeForGood } from "./closing";
@@ -19,7 +20,7 @@ import type { OwnServer } from "./own-server";
 import { handOver } from "./perform";
 
 const HAND_OVER_SECONDS = 30;
-/** The time for the rollback of a schema change, in seconds. */
+/** The time for the rollback of a schema change or a long transaction, in seconds. */
 const ROLLBACK_SECONDS = 20;
 /** The time limit of a candidate's answer, in seconds. Writes go on meanwhile. */
 const ANSWER_SECONDS = 5;
@@ -52,6 +53,16 @@ export async function stop(own: OwnServer, why: Stop): Promise<void> {
     if (closed) await closeForGood(own, closed);
     else if (own.member.plan.own.isGroup) await stepDown(own);
     else await awaitHandover(own);
+}
+
+/** A handover would hold all other writes back until this work has ended, or is rolled back. */
+async function endLongWork(own: OwnServer): Promise<void> {
+    const { member } = own;
+    const end = async () =>
+        (await abandonWork(own, 0)) ||
+        endOpenTransactions(await own.held(), (line) => member.log(line));
+    const patience = { seconds: ROLLBACK_SECONDS, every: 0.5, clock: member.pod.clock };
+    await waitFor(patience, async () => !(await end().catch(() => false)));
 }
 
 /** The agent's rounds hand over (decide/handover.ts). If they cannot, the record names this member while it is away. */
@@ -120,9 +131,7 @@ async function stepDown(own: OwnServer): Promise<void> {
     const ask = await own.held();
     const place = await placeOf(ask);
     if (!isOnline(place) || !place.isPrimary) return;
-    // The group would refuse new writes, and wait for the end of a schema change.
-    const patience = { seconds: ROLLBACK_SECONDS, every: 0.5, clock: member.pod.clock };
-    await waitFor(patience, async () => !(await abandonWork(own, 0).catch(() => false)));
+    await endLongWork(own);
     const next = await handOverToFirst(own, ask);
     if (!next) return;
     const leads = await servers.ledBy(next);
