@@ -60,7 +60,8 @@ beforeAll(async () => {
     );
     await server.run(
         `CREATE TABLE orders AS SELECT generate_series(1, 600) AS id;
-        CREATE FUNCTION slowly(id int) RETURNS int IMMUTABLE LANGUAGE plpgsql AS 'BEGIN PERFORM pg_sleep(0.1); RETURN id; END'`,
+        CREATE FUNCTION slowly(id int) RETURNS int IMMUTABLE LANGUAGE plpgsql AS 'BEGIN PERFORM pg_sleep(0.1); RETURN id; END';
+        ALTER TABLE orders ADD CONSTRAINT slow CHECK (slowly(id) > 0) NOT VALID`,
         "app",
     );
     const command = ["bash", "-ec", `${COPY}; exec postgres -D /tmp/copy -h '' -k /run/postgresql`];
@@ -80,6 +81,7 @@ describe("the account of jobs sees", () => {
             "/* a comment */ ALTER TABLE orders ALTER id TYPE int USING public.slowly(id)",
             "runs a schema change",
         ],
+        ["ALTER TABLE orders VALIDATE CONSTRAINT slow", "runs a schema change"],
         ["CREATE INDEX CONCURRENTLY ON orders (public.slowly(id))", "builds an index"],
     ])("%s", async (statement, what) => {
         const [look, session] = [work(), await superuserAt(server.sockets, "app")];

@@ -10,7 +10,7 @@ const ANSWER_SECONDS = 5;
 
 /**
  * A schema change shows by its lock or by its progress, whatever the text of its statement is. A stop only rolls it back, so one that has just
- * begun does not count. The name of a table is known only inside its database.
+ * begun does not count, and neither does a VACUUM. The name of a table is known only inside its database.
  */
 const WORK = `SELECT 'schema change' AS kind, format('%s in database %I, in process %s',
         CASE WHEN indexing.pid IS NULL THEN 'runs a schema change' ELSE 'builds an index' END, activity.datname, pid) AS what,
@@ -20,7 +20,8 @@ const WORK = `SELECT 'schema change' AS kind, format('%s in database %I, in proc
 FROM pg_stat_activity activity LEFT JOIN pg_stat_progress_create_index indexing USING (pid) LEFT JOIN pg_stat_progress_cluster USING (pid)
 WHERE backend_type = 'client backend' AND state = 'active' AND query_start < now() - interval '1 s' AND (indexing.pid IS NOT NULL OR EXISTS (
     SELECT FROM pg_locks held WHERE held.pid = activity.pid AND locktype = 'relation' AND granted
-    AND mode IN ('ShareLock', 'ShareRowExclusiveLock', 'ExclusiveLock', 'AccessExclusiveLock')))
+    AND mode NOT IN ('AccessShareLock', 'RowShareLock', 'RowExclusiveLock', 'SIReadLock')))
+    AND pid NOT IN (SELECT pid FROM pg_stat_progress_vacuum UNION ALL SELECT pid FROM pg_stat_progress_analyze)
 UNION ALL SELECT 'gives a copy', 'gives a copy of the data', extract(epoch FROM now() - backend_start)::int,
     (100 * backup_streamed / nullif(backup_total, 0))::int
 FROM pg_stat_progress_basebackup JOIN pg_stat_activity USING (pid) ORDER BY seconds DESC LIMIT ${MOST_WORK}`;
