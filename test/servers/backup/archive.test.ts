@@ -39,9 +39,9 @@ const HARMS = {
 
 describe.each(CASES)("$title", ({ engine, key }) => {
     let archived: Archived;
-    /** A time at which only row 1 was written. */
+    /** A time at which only row 0 was written. */
     let early = "";
-    const ALL = "1,2";
+    const ALL = "0,1,2";
     const sharedTest = test.runIf(IS_SOAK || (IS_LONG && engine === "postgresql"));
     const named = (part: string) => archived.objects().filter((path) => path.includes(part));
     const plain = (path: string) => path.replace(/\.bin$/, "");
@@ -50,9 +50,11 @@ describe.each(CASES)("$title", ({ engine, key }) => {
     beforeAll(async () => {
         archived = await Archived.start(bench, store, engineOf(engine), key);
         await archived.takeBase();
-        await archived.insert(1);
+        await archived.insert(0);
         early = await instant();
         await archived.takeBase();
+        // So the log's last piece is not the first one after `early`.
+        await archived.write(1);
         await archived.write(2);
         // A kill could leave a piece that the index does not have yet.
         archived.receiver!.signal("SIGTERM");
@@ -93,7 +95,7 @@ describe.each(CASES)("$title", ({ engine, key }) => {
     test.runIf(IS_LONG)("a time before a hole is restored", async () => {
         const changes = { [named("log/").at(-1)!]: undefined };
         const restored = await archived.with(changes, () => archived.restore({ time: early }));
-        expect(restored.answer, restored.output).toBe("1");
+        expect(restored.answer, restored.output).toBe("0");
     });
 
     test.runIf(!key)("a log that does not continue the base backup is refused", async () => {
@@ -197,7 +199,7 @@ describe.each(CASES)("$title", ({ engine, key }) => {
                 expect(output).toMatch(/^ALARM: The archive is damaged: base.* log\S+ is missing/m);
                 await archived.takeBase();
                 await archived.until("no more base backups", () => !archived.wantsBase);
-                expect((await archived.restore()).answer).toBe("1,2,3");
+                expect((await archived.restore()).answer).toBe("0,1,2,3");
             });
             // The next audit would begin after 30 s, and a new receiver begins with one.
             await archived.receiver!.kill();
@@ -224,6 +226,6 @@ describe.each(CASES)("$title", ({ engine, key }) => {
         }
         store.withKey(name, key);
         await archived.write(9);
-        expect((await archived.restore()).answer).toBe(key ? "1,2,3,4,5,9" : "1,2,3,4,9");
+        expect((await archived.restore()).answer).toBe(key ? "0,1,2,3,4,5,9" : "0,1,2,3,4,9");
     });
 });
