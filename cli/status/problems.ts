@@ -253,7 +253,7 @@ function failedJobs(situation: Situation): Problem[] {
                 ?.replace(/^[\d:]{8} /, "") ?? failed.message;
         return {
             what: `The ${purpose} job has failed: ${clause(last)}`,
-            remedy: `Correct that, and run pulumi up. Its whole log: ${kubectl(situation, `logs job/${name}`)}`,
+            remedy: `${last?.includes("run pulumi up") ? "" : "Correct that, and run pulumi up. "}Its whole log: ${kubectl(situation, `logs job/${name}`)}`,
         };
     });
 }

@@ -72,7 +72,11 @@ export const allConnections = ({ client, cluster }: Agent): Cause => ({
         }
     },
     effect: "fails",
-    named: ["all of max_connections are in use", "This ends idle sessions"],
+    named: [
+        "all of max_connections are in use",
+        "User app has the most",
+        "This ends idle sessions",
+    ],
 });
 
 export function blockedWrites(agent: Agent, causes: readonly Cause[]): void {

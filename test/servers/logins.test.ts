@@ -10,7 +10,8 @@ import { mysql } from "../../components/engines/mysql/mysql.js";
 import { loginVerbs as ofMysql } from "../../components/engines/mysql/pod/agent/logins.js";
 import { loginVerbs as ofPostgresql } from "../../components/engines/postgresql/pod/agent/logins.js";
 import { postgresql } from "../../components/engines/postgresql/postgresql.js";
-import type { LoginVerbs } from "../../components/pod/agent/logins.js";
+import { ATTEMPT_SECONDS, type LoginVerbs } from "../../components/pod/agent/logins.js";
+import { within } from "../../components/pod/wait.js";
 import { pooler } from "../../sandbox/images/pooler.js";
 import { Authority } from "../../sandbox/test/authority.js";
 import { NO_MICROMAMBA } from "../harness/lacks.js";
@@ -42,7 +43,7 @@ function podOf(cluster: LocalCluster, authority = bench.authorityText) {
 }
 
 const outcome = (verbs: LoginVerbs, service: string) =>
-    verbs.logIn(service).then(
+    within(ATTEMPT_SECONDS, verbs.logIn(service)).then(
         () => "in",
         (error: unknown) => verbs.causeOf(error),
     );
@@ -68,6 +69,11 @@ const ENGINES = [
         changes: [
             ["ALTER ROLE app NOLOGIN", "locked", "ALTER ROLE app LOGIN"],
             ["ALTER ROLE app CONNECTION LIMIT 0", "server", "ALTER ROLE app CONNECTION LIMIT -1"],
+            [
+                "ALTER DATABASE app CONNECTION LIMIT 0",
+                "server",
+                "ALTER DATABASE app CONNECTION LIMIT -1",
+            ],
             ["ALTER ROLE app PASSWORD 'another'", "password"],
         ],
     },

@@ -206,7 +206,7 @@ export function testUsers(dialect: Dialect, more: (scene: Scene) => void): Scene
     test("each user has exactly its access, to older and to newer tables", async () => {
         await scene.up(CONFIG);
         expect(await scene.compare()).toContain(
-            "these users log in: app, billing, migrator, reports, shop, stat_reader.",
+            "the passwords of these users are accepted: app, billing, migrator, reports, shop, stat_reader.",
         );
         await scene.run("shop", "app", ...dialect.create("later"));
         await scene.run("migrator", "billing", ...dialect.create("later"));
@@ -293,7 +293,9 @@ export function testUsers(dialect: Dialect, more: (scene: Scene) => void): Scene
         const withShop = (shop: Users[string]) => ({ users: { ...USERS, shop } });
         expect(
             (await scene.attempt(withShop({ ...USERS.shop, rights: ["monitor"] }))).output,
-        ).toContain("REFUSED: an administrator has revoked a right of user shop");
+        ).toContain(
+            "REFUSED: an administrator has revoked a right of user shop (a part of app: owner, billing: write)",
+        );
         expect(await writes()).toBe(false);
         await admin(grant);
         expect(await scene.up()).not.toContain("has revoked");

@@ -112,15 +112,24 @@ export const changedPassword = ({ pod }: Member, account: string, key: string): 
     forbidsRestart: true,
 });
 
+interface Crowding {
+    /** The user with the most connections. */
+    readonly holder?: string | null;
+    /** The command that ends that user's idle sessions. */
+    readonly ending?: string | undefined;
+    readonly hasPooler?: true;
+}
+
 /** A server has no free connection. `ending` is the command that ends idle sessions. A restart is no remedy: the clients connect again. */
 export function noConnections(
     member: Member,
-    { ending, hasPooler }: { ending?: string | undefined; hasPooler?: true } = {},
+    { holder, ending, hasPooler }: Crowding = {},
 ): Obstacle {
+    const most = holder ? `. User ${holder} has the most` : "";
     const atOnce = ending ? `. This ends idle sessions: ${ending}` : "";
     return {
         key: "connections",
         what: `${member.name} refuses new clients, because all of max_connections are in use`,
-        remedy: `Make the clients' pools smaller, ${hasPooler ? "use the add-on pooler, " : ""}or raise quorum:settings.max_connections${atOnce}`,
+        remedy: `Make the clients' pools smaller, ${hasPooler ? "connect through the add-on pooler, " : ""}or raise quorum:settings.max_connections${most}${atOnce}`,
     };
 }

@@ -59,7 +59,16 @@ class Comparison {
         const ofData = await verbs
             .data?.()
             .catch((error: unknown) => [silence("The primary", error)]);
-        return [...ofMembers.flat(), ...(await this.ofPooler()), ...(ofData ?? [])];
+        const refusals = ofMembers.flatMap(({ refusal }) => refusal ?? []);
+        const remedy =
+            "If somebody has changed a password, raise quorum:credentials.rotate. Otherwise see quorum status";
+        const ofLogins = refusals.length > 0 ? [...refusals, remedy] : [];
+        return [
+            ...ofMembers.flatMap(({ others }) => others),
+            ...ofLogins,
+            ...(await this.ofPooler()),
+            ...(ofData ?? []),
+        ];
     }
 
     public summary(): string[] {
@@ -67,7 +76,9 @@ class Comparison {
         const accepted = without(Object.keys(this.passwords), ...this.shutOut).sort();
         const results = [
             ...(plan.settings === undefined ? [] : ["the settings are in force"]),
-            ...(accepted.length > 0 ? [`these users log in: ${listOf(accepted)}`] : []),
+            ...(accepted.length > 0
+                ? [`the passwords of these users are accepted: ${listOf(accepted)}`]
+                : []),
         ];
         const compared = without(record.members, ...this.absent).join(", ");
         return [
@@ -82,7 +93,9 @@ class Comparison {
     }
 
     /** A member without clients may be silent, or lack a password: it gets every change before it is ready again. */
-    private async ofMember(member: string): Promise<string[]> {
+    private async ofMember(
+        member: string,
+    ): Promise<{ others: readonly string[]; refusal?: readonly string[] }> {
         const { job, users, verbs } = this;
         const excused = async (sentence: string) => {
             if (!(await isAbsent(job, member))) return [sentence];
@@ -93,14 +106,12 @@ class Comparison {
         try {
             settings = await verbs.settings(member);
         } catch (error) {
-            return excused(silence(member, error));
+            return { others: await excused(silence(member, error)) };
         }
         const refusal = await this.logInAt(member, Object.keys(this.passwords), (user, password) =>
             users.logIn(user, password, member),
         );
-        const remedy =
-            "If somebody has changed a password, raise quorum:credentials.rotate. Otherwise see quorum status";
-        return [...settings, ...(refusal ? await excused(`${refusal}. ${remedy}`) : [])];
+        return { others: settings, refusal: refusal ? await excused(refusal) : [] };
     }
 
     private async ofPooler(): Promise<string[]> {

@@ -236,14 +236,17 @@ class Accounts {
         const given = without(withoutAny(withoutAny(before, PASSWORD), DISCONNECT), GRANTING);
         const lost = without(given, ...wanted);
         if (before.includes(this.ownPassword) && !before.includes(GRANTING)) {
+            const unchanged = unchangedPart(user, given);
             const holds = await this.attempt(`the rights of user ${name} cannot be read`, () =>
-                verbs.holds(unchangedPart(user, given)),
+                verbs.holds(unchanged),
             );
             if (!holds) this.revoked.push(name);
             if (lost.length === 0 && without(wanted, ...given).length === 0) return;
             if (!holds) {
+                const levels = Object.entries(unchanged.access).map((pair) => pair.join(": "));
+                const held = [...levels, ...unchanged.rights].join(", ");
                 throw new Refused(
-                    `an administrator has revoked a right of user ${name}, and a change of that user would grant it again. Its rights were not changed. ` +
+                    `an administrator has revoked a right of user ${name} (a part of ${held}), and a change of that user would grant it again. Its rights were not changed. ` +
                         `Lower quorum:users.${name} to what the user may have, or grant the right again with quorum sql --admin.`,
                 );
             }

@@ -41,7 +41,9 @@ export const newPasswords: Step = {
         const instances = await poolers();
         await unnoticed(journey, async () => {
             const { output } = await journey.up({ ...nextRotation(journey), primary });
-            expect(output).toMatch(/done: compared .*these users log in: app, .*reports/);
+            expect(output).toMatch(
+                /done: compared .*the passwords of these users are accepted: app, .*reports/,
+            );
         });
         // The last job has logged in through the pooler, which was not replaced.
         expect(await poolers()).toEqual(instances);

@@ -78,6 +78,7 @@ const POSTGRESQL: Dialect = {
         `\\connect app\nDROP OWNED BY ${user};\n\\connect billing\nDROP OWNED BY ${user}; DROP ROLE ${user}`,
     dropDatabase: (name) => `DROP DATABASE ${name}`,
     locks: [
+        ["ALTER ROLE shop CONNECTION LIMIT 0", "ALTER ROLE shop CONNECTION LIMIT -1"],
         ["ALTER ROLE shop NOLOGIN", "ALTER ROLE shop LOGIN"],
         ["ALTER ROLE shop VALID UNTIL '2020-01-01'", "ALTER ROLE shop VALID UNTIL 'infinity'"],
     ],

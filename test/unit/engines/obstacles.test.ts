@@ -44,14 +44,21 @@ test("the remedy for used-up connections names the pooler only where there is on
         "Make the clients' pools smaller, or raise quorum:settings.max_connections. This ends idle sessions: kill",
     );
     expect(noConnections(newMember(), { hasPooler: true }).remedy).toBe(
-        "Make the clients' pools smaller, use the add-on pooler, or raise quorum:settings.max_connections",
+        "Make the clients' pools smaller, connect through the add-on pooler, or raise quorum:settings.max_connections",
     );
 });
 
 describe("MySQL", () => {
     const FREE: mysql.Findings = {
         ...{ isReadOnly: 0, isSuperReadOnly: 0, isElecting: 0, isOffline: 0, beginsReadOnly: 0 },
-        ...{ connections: 19, mostConnections: 20, idle: [7, 8], locker: null, commit: null },
+        ...{
+            connections: 19,
+            mostConnections: 20,
+            holder: "app",
+            idle: [7, 8],
+            locker: null,
+            commit: null,
+        },
         flushing: { sync_binlog: 1, innodb_flush_log_at_trx_commit: 1 },
     };
     function found(findings: Partial<mysql.Findings>, record = {}) {
@@ -114,6 +121,7 @@ describe("PostgreSQL", () => {
     const newMember = () => new Scene().member(A, { home: "/home", sockets: "/run" });
     const FREE: postgresql.Findings = {
         readOnlyBy: null,
+        holder: "app",
         free: 1,
         commit: null,
         unsafe: null,

@@ -328,7 +328,7 @@ test.each([
         server.silent.add(B);
         expect(lastLine(await compare(server, ["bi"], { reports: { [B]: report } }))).toContain(
             succeeds
-                ? `done: compared ${A}: these users log in: bi. Not compared, because down or not ready: ${B}.`
+                ? `done: compared ${A}: the passwords of these users are accepted: bi. Not compared, because down or not ready: ${B}.`
                 : `does not hold. ${B} cannot be compared (no answer).`,
         );
     },

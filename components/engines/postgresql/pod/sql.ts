@@ -40,6 +40,10 @@ export const copyRows = (client: pg.Client, statement: string, use: (row: Buffer
             .on("error", reject);
     });
 
+/** Whether the CONNECTION LIMIT of its role or its database refuses a login. The text would depend on `lc_messages`. */
+const isOverOwnLimit = (error: unknown): boolean =>
+    ["InitializeSessionUserId", "CheckMyDatabase"].includes((error as { routine: string }).routine);
+
 /** How long a login is tried that finds no free connection, at most, and the pause between two attempts. In seconds. */
 const CROWDED = { seconds: 30, pause: 0.01 };
 
@@ -53,7 +57,7 @@ export async function whileCrowded<T>(logIn: () => Promise<T>, seconds = Infinit
             ? /^psql: error: connection to server .*(too many clients|slots are reserved)/m.test(
                   error.errors,
               )
-            : (error as { code?: string }).code === TOO_MANY_CONNECTIONS;
+            : (error as { code?: string }).code === TOO_MANY_CONNECTIONS && !isOverOwnLimit(error);
     const end = SYSTEM_CLOCK.now() + Math.min(seconds, CROWDED.seconds);
     for (;;) {
         try {

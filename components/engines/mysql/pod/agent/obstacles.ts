@@ -11,6 +11,7 @@ import {
 import type { Observation } from "../../../../pod/report";
 import { errorNumber, quoteString, type Sql } from "../sql";
 import { isDenied } from "../servers";
+import { OWN_USERS } from "../sessions";
 import type { OwnServer } from "./own-server";
 import { blockedApplier } from "./problems";
 
@@ -31,7 +32,9 @@ export interface Findings {
     /** The connections beside the one that asks. */
     readonly connections: number;
     readonly mostConnections: number;
-    /** The application's sessions that have been idle for the longest time. */
+    /** The user with the most connections. */
+    readonly holder: string | null;
+    /** Its sessions that have been idle for the longest time. */
     readonly idle: readonly number[] | null;
     /** A session that has the global read lock, or waits for it. Writes wait in both cases. */
     readonly locker: { readonly id: number; readonly user: string } | null;
@@ -39,9 +42,11 @@ export interface Findings {
     readonly commit: { readonly key: string; readonly state: string } | null;
 }
 
+const HOLDER = `(SELECT processlist_user FROM performance_schema.threads WHERE name = 'thread/sql/one_connection'
+    AND processlist_user NOT IN (${OWN_USERS.map(quoteString).join()}) GROUP BY 1 ORDER BY COUNT(*) DESC LIMIT 1)`;
+
 /** Only clients' commits count: an idle thread of a group keeps the state of its last commit (seen on 9.7.4). */
-const findingsOf = (application: string): string =>
-    `SELECT @@global.read_only AS isReadOnly, @@global.super_read_only AS isSuperReadOnly,
+const FINDINGS = `SELECT @@global.read_only AS isReadOnly, @@global.super_read_only AS isSuperReadOnly,
     @@global.offline_mode AS isOffline, @@global.transaction_read_only AS beginsReadOnly,
     JSON_OBJECT('sync_binlog', @@global.sync_binlog, 'innodb_flush_log_at_trx_commit', @@global.innodb_flush_log_at_trx_commit) AS flushing,
     EXISTS (SELECT 1 FROM performance_schema.threads WHERE name LIKE 'thread/group_rpl/THD_primary_election%')
@@ -50,8 +55,8 @@ const findingsOf = (application: string): string =>
     (SELECT variable_value - 1 FROM performance_schema.global_status WHERE variable_name = 'Threads_connected') AS connections,
     @@global.max_connections AS mostConnections,
     (SELECT JSON_ARRAYAGG(id) FROM (SELECT processlist_id AS id FROM performance_schema.threads
-        WHERE processlist_user = ${quoteString(application)} AND processlist_command = 'Sleep'
-        ORDER BY processlist_time DESC LIMIT ${MOST_SESSIONS}) oldest) AS idle,
+        WHERE processlist_user = ${HOLDER} AND processlist_command = 'Sleep'
+        ORDER BY processlist_time DESC LIMIT ${MOST_SESSIONS}) oldest) AS idle, ${HOLDER} AS holder,
     (SELECT JSON_OBJECT('id', processlist_id, 'user', processlist_user)
         FROM performance_schema.metadata_locks JOIN performance_schema.threads ON thread_id = owner_thread_id
         WHERE object_type = 'GLOBAL' AND lock_type = 'SHARED' AND processlist_id IS NOT NULL
@@ -68,7 +73,7 @@ export async function obstacles(own: OwnServer, seen: Observation): Promise<Obst
     const { member } = own;
     const search = async (sql: Sql) => {
         if (seen.role !== "primary") return blockedApplier(sql, own);
-        const [findings] = await sql<Findings>(findingsOf(member.pod.cluster.database));
+        const [findings] = await sql<Findings>(FINDINGS);
         return obstaclesIn(findings!, member, seen);
     };
     try {
@@ -90,7 +95,7 @@ const run = (member: Member, statements: string): string =>
 
 export function obstaclesIn(findings: Findings, member: Member, seen: Observation): Obstacle[] {
     const { name, record } = member;
-    const { locker, commit, idle } = findings;
+    const { locker, commit, holder, idle } = findings;
     const found: Obstacle[] = [];
     const stopsWrites = (key: string, what: string, remedy: string) =>
         found.push({ key, what, remedy, denies: "acceptsWrites" });
@@ -148,7 +153,7 @@ export function obstaclesIn(findings: Findings, member: Member, seen: Observatio
     }
     if (findings.connections >= findings.mostConnections) {
         const kills = idle?.map((id) => `KILL ${id}`).join(";");
-        found.push(noConnections(member, { ending: kills && run(member, kills) }));
+        found.push(noConnections(member, { holder, ending: kills && run(member, kills) }));
     }
     return found;
 }

@@ -5,7 +5,7 @@ import { ATTEMPT_SECONDS, type LoginVerbs, ownServices } from "../../../../pod/a
 import type { Pod } from "../../../../pod/pod";
 import { networkOf, withSession } from "../network";
 import { Pooler } from "../pooler";
-import { WRONG_PASSWORD } from "../session";
+import { openSession, WRONG_PASSWORD } from "../session";
 
 const INVALID_AUTHORIZATION = "28000";
 /** PgBouncer has one code for all of its errors. */
@@ -35,7 +35,10 @@ export function loginVerbs(pod: Pod): LoginVerbs {
             if ([writes, reads].includes(service)) return pooler.logIn(host, account);
             const server = { host, authority: pod.certificate("ca.crt"), seconds: ATTEMPT_SECONDS };
             const login = { to: "member", ...server, ...account } as const;
-            return withSession(network, login, (session) => session.rows("SELECT 1"));
+            // Quorum's own logins wait for a free connection. This one must show the refusal.
+            return withSession({ ...network, open: openSession }, login, (session) =>
+                session.rows("SELECT 1"),
+            );
         },
         causeOf(error) {
             const { severity, code, routine, message } = error as ServerError;

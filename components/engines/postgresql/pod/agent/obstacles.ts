@@ -15,7 +15,7 @@ import type { Observation } from "../../../../pod/report";
 import { isOfOtherPassword } from "../accounts";
 import { dataDirectoryOn, type PatroniSettings } from "../plans";
 import type { Session } from "../session";
-import { quoteName, TOO_MANY_CONNECTIONS } from "../sql";
+import { quoteName, quoteString, TOO_MANY_CONNECTIONS } from "../sql";
 import type { Context } from "./context";
 import { CONTAINER, patronictl, RECEIVER_HANGS, settingText } from "./observe";
 
@@ -29,6 +29,8 @@ export interface Findings {
         "role in database" | "role" | "database" | "all roles" | "system" | "file" | null;
     /** The connections that the application can still open when the one that asks has ended. */
     readonly free: number;
+    /** The user with the most connections. */
+    readonly holder: string | null;
     /** The oldest statement whose commit waits for replicas. */
     readonly commit: string | null;
     /** The settings that let the server acknowledge writes that it can lose, and who has set each. */
@@ -55,6 +57,7 @@ const FINDINGS = `SELECT (SELECT CASE WHEN value::bool THEN origin END FROM (
     current_setting('max_connections')::int - current_setting('superuser_reserved_connections')::int
         - current_setting('reserved_connections')::int
         - (SELECT count(*)::int FROM pg_stat_activity WHERE backend_type = 'client backend' AND pid <> pg_backend_pid()) AS free,
+    (SELECT mode() WITHIN GROUP (ORDER BY usename) FROM pg_stat_activity WHERE backend_type = 'client backend' AND usename <> 'postgres') AS holder,
     (SELECT concat_ws(' ', pid, query_start) FROM pg_stat_activity WHERE wait_event = 'SyncRep' AND query_start < now() - interval '1 s'
         ORDER BY query_start LIMIT 1) AS commit,
     (SELECT json_object_agg(name, CASE WHEN sourcefile LIKE '%.auto.conf' THEN 'ALTER SYSTEM' ELSE 'Patroni''s configuration' END)
@@ -172,8 +175,9 @@ export function obstaclesIn(
             found.push({ ...changedPassword(member, role, key), seconds: MOUNT_SECONDS });
     }
     if (findings.free <= 0) {
-        const ending = `SELECT count(pg_terminate_backend(pid)) FROM pg_stat_activity WHERE usename = '${pod.cluster.database}' AND state = 'idle'`;
-        found.push(noConnections(member, { ending: run(member, ending), hasPooler: true }));
+        const { holder } = findings;
+        const ending = `SELECT count(pg_terminate_backend(pid)) FROM pg_stat_activity WHERE usename = ${quoteString(holder ?? pod.cluster.database)} AND state = 'idle'`;
+        found.push(noConnections(member, { holder, ending: run(member, ending), hasPooler: true }));
     }
     return found;
 }

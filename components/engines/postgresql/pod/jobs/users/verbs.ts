@@ -59,7 +59,7 @@ const endSessions = (session: Session, user: string): Promise<void> =>
 const HOLDS = `SELECT 1 FROM pg_roles r WHERE rolname = $1 AND (rolreplication OR NOT $3)
     AND $2::name[] <@ ARRAY(SELECT pg_get_userbyid(roleid) FROM pg_auth_members WHERE member = r.oid)`;
 
-const MAY_LOG_IN = `SELECT 1 FROM pg_roles WHERE rolname = $1 AND rolcanlogin AND coalesce(rolvaliduntil, 'infinity') > now()`;
+const MAY_LOG_IN = `SELECT 1 FROM pg_roles WHERE rolname = $1 AND rolcanlogin AND rolconnlimit <> 0 AND coalesce(rolvaliduntil, 'infinity') > now()`;
 
 export function usersVerbs(job: UsersJob<UsersPart>, network: Network): UsersVerbs {
     const { pod } = job;
@@ -102,6 +102,8 @@ export function usersVerbs(job: UsersJob<UsersPart>, network: Network): UsersVer
                 .catch(onCode(CODES.deadlock, insist));
         });
 
+    const isShutOut = (user: string) =>
+        inSession(async (session) => (await session.rows(MAY_LOG_IN, user)).length === 0);
     return {
         isWritable: async () => (await rows("SELECT 1 WHERE NOT pg_is_in_recovery()")).length > 0,
         accounts: async (member) => {
@@ -152,8 +154,7 @@ export function usersVerbs(job: UsersJob<UsersPart>, network: Network): UsersVer
             const values = [name, roles, rights.includes("replication")];
             return inSession(async (session) => (await session.rows(HOLDS, ...values)).length > 0);
         },
-        isShutOut: (user) =>
-            inSession(async (session) => (await session.rows(MAY_LOG_IN, user)).length === 0),
+        isShutOut,
         disconnect: (user, member) =>
             inSession((session) => endSessions(session, user), { member }),
         hasDatabase: async (name) => {
@@ -182,8 +183,11 @@ export function usersVerbs(job: UsersJob<UsersPart>, network: Network): UsersVer
             const login = verifiedLogin(pod, { host, database: "postgres", user, password });
             // The server finds both of these only after it has accepted the password.
             await withSession(network, login, () => Promise.resolve())
-                .catch(onCode(TOO_MANY_CONNECTIONS))
-                .catch(onCode(CODES.mayNotConnect));
+                .catch(onCode(CODES.mayNotConnect))
+                .catch(async (error: unknown) => {
+                    const isFull = (error as { code?: string }).code === TOO_MANY_CONNECTIONS;
+                    if (!isFull || (await isShutOut(user))) throw error;
+                });
         },
     };
 }
