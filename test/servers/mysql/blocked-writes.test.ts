@@ -1,5 +1,5 @@
 // Blocked writes on a real MySQL server without replication. The journey of the group has the locks on replicas.
-import { symlinkSync } from "node:fs";
+import { symlinkSync, writeFileSync } from "node:fs";
 import { afterAll, beforeAll, onTestFinished } from "vitest";
 import { mysql } from "../../../components/engines/mysql/mysql.js";
 import { obstacles } from "../../../components/engines/mysql/pod/agent/obstacles.js";
@@ -57,6 +57,7 @@ beforeAll(async () => {
         ...["--max-connections=20", "--sync-binlog=1", "--innodb-flush-log-at-trx-commit=1"],
     );
     symlinkSync("mysql.sock", `${server.sockets}/mysqld.sock`);
+    writeFileSync(`${server.sockets}/address`, cluster.address);
     await agent.client.prepare(cluster.address);
 });
 afterAll(() => bench.close());
