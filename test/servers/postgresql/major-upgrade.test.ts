@@ -130,7 +130,7 @@ test("no client meets a stale index, and the update fails until each one is rebu
     expect(await upgrade).toBe("done: the members run PostgreSQL 18");
     await expect(owner(`INSERT INTO words VALUES (${CAPITAL})`)).rejects.toThrow("words_key");
     expect(await cluster.job("finish")).toMatch(
-        /^REFUSED: .* not complete: \(1\) REINDEX INDEX CONCURRENTLY public.twins_key has failed in database "app" \(could not create unique index[^(]*\)\. No query/,
+        /^REFUSED: .* not complete: \(1\) REINDEX INDEX CONCURRENTLY public.twins_key has failed in database "app" \(could not create unique index[^(]*\)\. Remove the causes/,
     );
     expect(await owner(INVALID)).toEqual(["twins_key"]);
     expect(await owner(matching("twins", "column1"))).toEqual([2]);
