@@ -1,0 +1,75 @@
+// The decisions of a member while the record names another one as the primary.
+
+import { isDeepStrictEqual } from "node:util";
+import { repairFor } from "../../leadership/history";
+import { dependsOn, type Leadership, withElection } from "../../leadership/leadership";
+import { cover } from "../../leadership/rules";
+import { finalPosition, type Round } from "./seen";
+import { leaveTerm, mark, type Step, write } from "./steps";
+
+/** How long a primary may be silent. A shorter time would cause needless failovers, and no time can cause a loss. */
+const SILENT_SECONDS = 4;
+
+/** How long a member waits for the primary to do without its data. It then copies beside that data, which needs room for both. */
+const RELEASE_SECONDS = 10;
+
+const listing = (names: readonly string[], name: string, isListed: boolean) => [
+    ...names.filter((each) => each !== name),
+    ...(isListed ? [name] : []),
+];
+
+export function follow(round: Round): Step[] {
+    // The waits of both go on in each round.
+    const steps = replicate(round);
+    const suspicion = suspect(round);
+    return suspicion ? [write(suspicion)] : steps;
+}
+
+/** The term ends only if the members that suspect the primary can elect another one. So a replica that is cut off disturbs nothing. */
+function suspect(round: Round): Leadership | undefined {
+    const { self, state, marker, isReleased, hearsPrimary, hasLasted } = round;
+    const { leadership } = state;
+    const canVote = (marker !== undefined || isReleased) && state.members.includes(self);
+    const suspects = canVote && !hearsPrimary && hasLasted("silence", SILENT_SECONDS);
+    const suspecting = listing(leadership.suspecting, self, suspects);
+    const changed = { ...leadership, suspecting };
+    if (suspects && cover(suspecting, leadership.rules)) return withElection(changed);
+    return suspecting.length === leadership.suspecting.length ? undefined : changed;
+}
+
+function replicate(round: Round): Step[] {
+    const { self, state, marker, server } = round;
+    const { leadership } = state;
+    const { primary, term, history, rebuilding } = leadership;
+    if (!marker) return rebuild(round, "copy");
+    const isInTerm = isDeepStrictEqual(marker.history, history);
+    if (isInTerm && server.is === "replica" && server.follows === term) {
+        if (server.isStuck) return rebuild(round, "copy");
+        if (!rebuilding.includes(self)) return [];
+        return [write({ ...leadership, rebuilding: listing(rebuilding, self, false) })];
+    }
+    const connect: Step = { do: "follow", primary, term };
+    if (isInTerm && server.is === "replica") return [connect];
+    const position = finalPosition(round);
+    if (!position) return leaveTerm(round);
+    const repair = repairFor(position, history);
+    return repair ? rebuild(round, repair) : [mark({ history, isPrimary: false }), connect];
+}
+
+/** The member says first that it needs new data. The primary then takes it out of its rule, if the other replicas can confirm without it. */
+function rebuild(round: Round, repair: "rewind" | "copy"): Step[] {
+    const { self, state, marker, hearsPrimary, hasLasted } = round;
+    const { leadership } = state;
+    const { primary, term, history, rebuilding } = leadership;
+    if (!rebuilding.includes(self))
+        return [write({ ...leadership, rebuilding: listing(rebuilding, self, true) })];
+    if (!hearsPrimary) return [];
+    const rebuilt = { history, isPrimary: false };
+    const copy: Step = { do: "copy", primary, term, marker: rebuilt };
+    if (!marker) return [copy];
+    if (dependsOn(leadership, self))
+        return hasLasted("needed", RELEASE_SECONDS) ? [{ do: "stop" }, copy] : [];
+    const inPlace: Step[] =
+        repair === "copy" ? [copy] : [{ do: "rewind", primary, term }, mark(rebuilt)];
+    return [{ do: "stop" }, { do: "release the data" }, ...inPlace];
+}

@@ -1,0 +1,46 @@
+// The output of a decision: the steps that the agent takes next, in order, until one fails. The next round then decides again.
+
+import type { Leadership } from "../../leadership/leadership";
+import type { CommitRule } from "../../leadership/rules";
+import type { Marker, Seen } from "./seen";
+
+/** A primary, and the term that it must be in. Slots and application names contain the term, so no connection reaches another one. */
+interface Source {
+    readonly primary: string;
+    readonly term: number;
+}
+
+export type Step =
+    /** Fails if the record has changed since this round read it. */
+    | { readonly do: "write the record"; readonly leadership: Leadership }
+    | { readonly do: "mark the disk"; readonly marker: Marker }
+    /** Replaces the marker by a note that the data was given up. */
+    | { readonly do: "release the data" }
+    /** Ends when the server has stopped. A primary first sends its last WAL to the replicas that answer. */
+    | { readonly do: "stop" }
+    /** The server follows no primary, and has no slot of an earlier term. */
+    | { readonly do: "start as a replica" }
+    | ({ readonly do: "follow" } & Source)
+    | { readonly do: "stop following" }
+    /** Starts or promotes the server, with the rule in force before its first commit. */
+    | { readonly do: "lead"; readonly term: number; readonly rule: CommitRule }
+    /** Ends when no commit can be acknowledged by another rule any more. */
+    | { readonly do: "enforce"; readonly rule: CommitRule }
+    /** Fails unless the rule's confirmers flush a new record of the WAL within a second. */
+    | { readonly do: "await the confirmers"; readonly rule: CommitRule }
+    /** Changes the data in place. Fails if the source has left its term by the end. */
+    | ({ readonly do: "rewind" } & Source)
+    /** Copies beside the data that the disk has, and then replaces that and its marker at once. */
+    | ({ readonly do: "copy"; readonly marker: Marker } & Source);
+
+export const write = (leadership: Leadership): Step => ({ do: "write the record", leadership });
+export const mark = (marker: Marker): Step => ({ do: "mark the disk", marker });
+
+/** The next steps to a position that cannot change any more. A former primary never starts as one again. */
+export function leaveTerm({ marker, server }: Seen): Step[] {
+    if (!marker) return [];
+    if (marker.isPrimary) return [mark({ ...marker, isPrimary: false }), { do: "stop" }];
+    if (server.is === "primary") return [{ do: "stop" }];
+    if (server.is === "stopped") return [{ do: "start as a replica" }];
+    return server.follows === undefined ? [] : [{ do: "stop following" }];
+}
