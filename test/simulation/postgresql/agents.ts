@@ -30,14 +30,14 @@ export function act(world: World, member: Member, isCalm: boolean): void {
 
 function seenBy(world: World, member: Member) {
     const { state } = member.agent.read!;
-    const successor = world.logIn(member, state?.successor)?.loaded;
-    const follows =
-        successor?.is === "replica" && successor.source?.term === state!.leadership.term;
+    const successor = world.logIn(member, state?.successor);
+    const loaded = successor?.loaded;
+    const follows = loaded?.is === "replica" && loaded.source?.term === state!.leadership.term;
     return {
         ...{ self: member.name, now: world.now, state, marker: member.disk.marker },
         ...{ isReleased: member.disk.isReleased, server: observe(member) },
         hearsPrimary: termLed(world.logIn(member, state?.leadership.primary)) !== undefined,
-        successorEnd: follows ? world.members.get(state!.successor!)!.disk.log.length : undefined,
+        successorEnd: follows ? successor!.replayed : undefined,
     };
 }
 
@@ -57,6 +57,9 @@ function perform(world: World, member: Member, step: Step, isCalm: boolean): boo
         case "release the data":
             disk.marker = step.do === "mark the disk" ? step.marker : undefined;
             disk.isReleased = !disk.marker;
+            return true;
+        case "forget later timelines":
+            // The model has no timelines.
             return true;
         case "stop":
             stop(world, member);
@@ -81,7 +84,6 @@ function perform(world: World, member: Member, step: Step, isCalm: boolean): boo
             return process?.loaded === member.configuration || waiting();
         case "await the confirmers":
             if (!process || !termLed(process)) return false;
-            if (!agent.began) world.append(member);
             agent.began ??= { at: world.now, log: disk.log };
             return areConfirmed(process, step.rule, agent.began.log.length) || waiting();
         case "rewind":

@@ -45,10 +45,21 @@ class Cluster {
         this.size = options.size;
     }
 
-    public play(): void {
+    /** Returns whether the cluster has formed, and is whole in the end. */
+    public play(): boolean {
+        if (!this.heal()) return false;
+        this.suffer();
+        if (this.history.broken !== undefined || this.heal()) return true;
+        const { losesMajority, losesRecord } = this.options;
+        const hasLostDisk = [...this.world.members.values()].some((each) => each.hasLostDisk);
+        if (!hasLostDisk || !(losesMajority ?? losesRecord)) return false;
+        this.giveUp();
+        return this.heal();
+    }
+
+    private suffer(): void {
         const { world, history } = this;
         const { random } = history;
-        if (!this.heal()) return history.fail(NO_WAY_BACK);
         // Each history has its own pace, so that some have slow servers, and others slow agents or many faults.
         const pace = (least: number, most: number) => least + random.next() * (most - least);
         const [faults, agents, eagerness] = [pace(0.003, 0.03), pace(0.3, 0.8), pace(0.2, 0.9)];
@@ -65,13 +76,6 @@ class Cluster {
             if (!random.chance(agents)) run(world, member, happens);
             else if (!world.has(`${member.name}'s agent hangs`)) act(world, member, false);
         }
-        if (history.broken !== undefined) return;
-        const { losesMajority, losesRecord } = this.options;
-        if (this.heal()) return;
-        const hasLostDisk = [...world.members.values()].some((each) => each.hasLostDisk);
-        if (!hasLostDisk || !(losesMajority ?? losesRecord)) return history.fail(NO_WAY_BACK);
-        this.giveUp();
-        if (!this.heal()) history.fail(NO_WAY_BACK);
     }
 
     private disturb(any: Member): void {
@@ -87,7 +91,10 @@ class Cluster {
             Object.entries({
                 "loses its server": () => kill(member),
                 "loses its agent": () => (member.agent = newAgent()),
-                "loses power": () => (this.powerOff(member), lasting(`${name} is frozen`)),
+                "loses power": () => {
+                    this.powerOff(member);
+                    lasting(`${name} is frozen`);
+                },
                 "is frozen": () => lasting(`${name} is frozen`),
                 "has an agent that hangs": () => lasting(`${name}'s agent hangs`),
                 "loses the API server": () => lasting(`${name}>api`),
@@ -264,5 +271,6 @@ class Cluster {
     }
 }
 
-export const play = (history: History, options: Options): void =>
-    new Cluster(history, options).play();
+export function play(history: History, options: Options): void {
+    if (!new Cluster(history, options).play()) history.fail(NO_WAY_BACK);
+}

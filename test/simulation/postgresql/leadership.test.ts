@@ -108,7 +108,7 @@ const DEFECTS: [string, Defect, Model.Options, promise: string | RegExp][] = [
     ],
     [
         "a former primary follows without a rewind",
-        [`${LEADERSHIP}/history.ts`, '? "rewind" :', "? undefined :"],
+        [`${DECIDE}/replica.ts`, "|| position.end > fork", ""],
         THREE,
         MIXED_LOGS,
     ],

@@ -22,7 +22,8 @@ export const areConfirmed = ({ senders }: Process, rule: CommitRule, position: n
 
 export function observe({ configuration, process, disk }: Member): Server {
     const end = disk.log.length;
-    if (!configuration) return { is: "stopped", end: disk.isShutDownCleanly ? end : undefined };
+    if (!configuration)
+        return { is: "stopped", lastRecord: disk.isShutDownCleanly ? end - 1 : undefined };
     if (configuration.is === "primary") {
         const followers = process?.senders
             .filter(({ confirmed }) => confirmed > 0 && confirmed >= end - CAUGHT_UP)
@@ -114,7 +115,10 @@ function connect(
     const sender = world.logIn(to, primary);
     if (sender?.loaded.is !== "primary" || sender.loaded.term !== term) return;
     const [from, { log }] = [world.members.get(primary)!, to.disk];
-    if (from.disk.log[log.length - 1] !== log.at(-1)) return world.history.fail(MIXED_LOGS);
+    if (from.disk.log[log.length - 1] !== log.at(-1)) {
+        world.history.fail(MIXED_LOGS);
+        return;
+    }
     process.isStuck = log.length < from.disk.oldest;
     if (process.isStuck) return;
     process.receiver = { from, to, sender, confirmed: 0 };

@@ -35,7 +35,7 @@ export interface Disk {
 }
 
 /** What the agent has told the server. It is in memory, and ends with the server's container. */
-export type Configuration =
+type Configuration =
     | { readonly is: "replica"; readonly source?: { primary: string; term: number } }
     | { readonly is: "primary"; readonly term: number; readonly rule: CommitRule };
 

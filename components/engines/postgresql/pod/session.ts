@@ -22,7 +22,7 @@ interface Target {
 
 export type Login = Target &
     (
-        | { readonly to: "socket"; readonly options?: string }
+        | { readonly to: "socket"; readonly options?: string; readonly replication?: "true" }
         | {
               readonly to: "member";
               readonly password: string;
@@ -102,7 +102,10 @@ export async function openSession(login: Login): Promise<Session> {
 function transportOf(login: Login): pg.ClientConfig {
     switch (login.to) {
         case "socket":
-            return { options: login.options ?? SESSION_OPTIONS };
+            return {
+                options: login.options ?? SESSION_OPTIONS,
+                ...(login.replication && { replication: login.replication }),
+            };
         case "member":
             return {
                 // An event trigger may call a function of the database's owner. Only the superuser may switch them off.

@@ -37,7 +37,7 @@ export class DataDirectory {
     private readonly found = new Map<string, Programs>();
 
     public constructor(
-        private readonly pod: Pod,
+        private readonly pod: Pick<Pod, "tools">,
         public readonly path: string,
         /** The major version for an empty disk. */
         private readonly plannedMajor: () => string,

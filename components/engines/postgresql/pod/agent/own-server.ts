@@ -65,6 +65,19 @@ export class OwnServer {
         return withSession(this.network, login, work);
     }
 
+    /** Runs a query in a new session. Only that one shows that the server has told all of its processes about a reload. */
+    public async freshRow<Row extends object>(text: string): Promise<Row> {
+        const ask = (session: Session) => session.rows<Row>(text);
+        return (await withSession(this.network, this.login(QUERY_SECONDS), ask))[0]!;
+    }
+
+    /** The timeline that the server writes or replays. No function of SQL tells that on a replica. */
+    public async timeline(): Promise<number> {
+        const login = { ...this.login(QUERY_SECONDS), replication: "true" } as const;
+        const ask = (session: Session) => session.rows<{ timeline: string }>("IDENTIFY_SYSTEM");
+        return Number((await withSession(this.network, login, ask))[0]!.timeline);
+    }
+
     /** Opens a session that is read-only if the server's default says so. */
     public openWithDefaultAccess(): Promise<Session> {
         return this.network.open({ ...this.login(QUERY_SECONDS), options: DEFAULT_ACCESS_OPTIONS });

@@ -2,7 +2,7 @@
 // each other take the same number.
 
 /** The time of one primary, from its election to the next one. */
-export interface Term {
+interface Term {
     readonly number: number;
     /** The end of the WAL that the primary had when it was elected, in bytes. */
     readonly start: number;
@@ -37,9 +37,8 @@ export const compare = (one: Position, other: Position): number =>
 export const continued = ({ history, end }: Position, number: number): History =>
     [...history, { number, start: end }].slice(-KEPT_TERMS);
 
-/** What a member needs before it can follow the primary that has this history. `pg_rewind` must not see a timeline of another history. */
-export function repairFor(own: Position, history: History): "rewind" | "copy" | undefined {
+/** Up to where a log can agree with this history; `undefined` if its last term is not in it. `pg_rewind` would trust its timeline's number. */
+export function forkOf(own: Position, history: History): number | undefined {
     const shared = history.findIndex(({ number }) => number === termOf(own.history));
-    if (shared < 0) return "copy";
-    return own.end > (history[shared + 1]?.start ?? Infinity) ? "rewind" : undefined;
+    return shared < 0 ? undefined : (history[shared + 1]?.start ?? Infinity);
 }

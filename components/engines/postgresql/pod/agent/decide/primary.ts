@@ -4,12 +4,12 @@ import { compare, positionIn, termOf } from "../../leadership/history";
 import { nextTerm, staying, withElection } from "../../leadership/leadership";
 import { type CommitRule, isSameRule, neededAmong, withRule } from "../../leadership/rules";
 import { finalPosition, type Marker, type Primary, type Round } from "./seen";
-import { leaveTerm, mark, type Step, write } from "./steps";
+import { enterTerm, leaveTerm, mark, type Step, write } from "./steps";
 
 /** How long commits wait for a replica before a primary with the durability `preferred` goes on alone. */
 const ALONE_SECONDS = 4;
 
-/** How long a stopped primary waits for its successor to flush the last WAL. An election follows then. */
+/** How long a stopped primary waits for its successor to replay the last WAL. An election follows then. */
 const HANDOVER_SECONDS = 2;
 
 export function lead(round: Round): Step[] {
@@ -21,14 +21,14 @@ export function lead(round: Round): Step[] {
     const become: Step = { do: "lead", term, rule: leadership.rules.at(-1)! };
     if (server.is === "stopped" && termOf(marker.history) === term) {
         if (marker.isPrimary) return [become];
-        if (server.end !== undefined) return handOver(round, server.end);
+        if (server.lastRecord !== undefined) return handOver(round, server.lastRecord);
     }
     const position = finalPosition(round);
     if (!position) return leaveTerm(round);
     // Otherwise it has led in this term and stopped, or its data is not what was elected.
     const elected = positionIn(leadership.history, leadership.history.at(-1)!.start);
     if (compare(position, elected) !== 0) return [write(withElection(leadership))];
-    return [mark({ history: leadership.history, isPrimary: false }), become];
+    return [...enterTerm(leadership), become];
 }
 
 /** A rule enters the record before it is enforced. The earlier ones leave the record when its confirmers have all their writes. */
@@ -64,12 +64,13 @@ function wantedRule({ self, state, hasLasted }: Round, followers: readonly strin
 }
 
 /** The stopped primary has every acknowledged write. So a successor with its whole log needs no votes, and clients can move at once. */
-function handOver({ self, state, marker, successorEnd, hasLasted }: Round, end: number): Step[] {
+function handOver(round: Round, lastRecord: number): Step[] {
+    const { self, state, successorEnd: end = 0, hasLasted } = round;
     const { leadership, successor } = state;
-    if (successor !== undefined && successorEnd !== undefined && successorEnd >= end) {
+    if (successor !== undefined && state.members.includes(successor) && end > lastRecord) {
         const present = [self, ...leadership.rules.at(-1)!.confirmers];
-        const next = nextTerm(state, successor, positionIn(marker!.history, end), present);
-        if (state.members.includes(successor)) return [write({ ...next, isServing: true })];
+        const next = nextTerm(state, successor, positionIn(leadership.history, end), present);
+        return [write({ ...next, isServing: true })];
     }
     return hasLasted("handover", HANDOVER_SECONDS) ? [write(withElection(leadership))] : [];
 }

@@ -1,11 +1,11 @@
 // The decisions of a member while the record names another one as the primary.
 
 import { isDeepStrictEqual } from "node:util";
-import { repairFor } from "../../leadership/history";
+import { forkOf } from "../../leadership/history";
 import { dependsOn, type Leadership, withElection } from "../../leadership/leadership";
 import { cover } from "../../leadership/rules";
 import { finalPosition, type Round } from "./seen";
-import { leaveTerm, mark, type Step, write } from "./steps";
+import { enterTerm, leaveTerm, mark, type Step, write } from "./steps";
 
 /** How long a primary may be silent. A shorter time would cause needless failovers, and no time can cause a loss. */
 const SILENT_SECONDS = 4;
@@ -41,10 +41,10 @@ function replicate(round: Round): Step[] {
     const { self, state, marker, server } = round;
     const { leadership } = state;
     const { primary, term, history, rebuilding } = leadership;
-    if (!marker) return rebuild(round, "copy");
+    if (!marker) return rebuild(round);
     const isInTerm = isDeepStrictEqual(marker.history, history);
     if (isInTerm && server.is === "replica" && server.follows === term) {
-        if (server.isStuck) return rebuild(round, "copy");
+        if (server.isStuck) return rebuild(round);
         if (!rebuilding.includes(self)) return [];
         return [write({ ...leadership, rebuilding: listing(rebuilding, self, false) })];
     }
@@ -52,12 +52,18 @@ function replicate(round: Round): Step[] {
     if (isInTerm && server.is === "replica") return [connect];
     const position = finalPosition(round);
     if (!position) return leaveTerm(round);
-    const repair = repairFor(position, history);
-    return repair ? rebuild(round, repair) : [mark({ history, isPrimary: false }), connect];
+    const fork = forkOf(position, history);
+    return fork === undefined || position.end > fork
+        ? rebuild(round, fork)
+        : [...enterTerm(leadership), connect];
 }
 
-/** The member says first that it needs new data. The primary then takes it out of its rule, if the other replicas can confirm without it. */
-function rebuild(round: Round, repair: "rewind" | "copy"): Step[] {
+/**
+ * The member says first that it needs new data. The primary then takes it out of its rule, if the other replicas can confirm without it.
+ *
+ * @param fork the position to which it can be rewound. Default: it is copied.
+ */
+function rebuild(round: Round, fork?: number): Step[] {
     const { self, state, marker, hearsPrimary, hasLasted } = round;
     const { leadership } = state;
     const { primary, term, history, rebuilding } = leadership;
@@ -66,10 +72,10 @@ function rebuild(round: Round, repair: "rewind" | "copy"): Step[] {
     if (!hearsPrimary) return [];
     const rebuilt = { history, isPrimary: false };
     const copy: Step = { do: "copy", primary, term, marker: rebuilt };
-    if (!marker) return [copy];
+    if (!marker) return [{ do: "stop" }, copy];
     if (dependsOn(leadership, self))
         return hasLasted("needed", RELEASE_SECONDS) ? [{ do: "stop" }, copy] : [];
     const inPlace: Step[] =
-        repair === "copy" ? [copy] : [{ do: "rewind", primary, term }, mark(rebuilt)];
+        fork === undefined ? [copy] : [{ do: "rewind", primary, term, fork }, mark(rebuilt)];
     return [{ do: "stop" }, { do: "release the data" }, ...inPlace];
 }

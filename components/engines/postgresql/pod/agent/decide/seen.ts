@@ -15,8 +15,8 @@ export interface Marker {
 /** A server that does not run, and does not start before the agent says how. Each server that has ended is in this state. */
 interface Stopped {
     readonly is: "stopped";
-    /** Where its WAL ends, after a clean shutdown. */
-    readonly end: number | undefined;
+    /** Where the last record of its WAL begins, after the clean shutdown of a primary. */
+    readonly lastRecord: number | undefined;
 }
 
 /** A server that was started in recovery. It may not answer yet. */
@@ -58,7 +58,7 @@ export interface Seen {
     readonly server: Server;
     /** Whether the record's primary answers as a primary. */
     readonly hearsPrimary: boolean;
-    /** How much of the record's term the successor has flushed, if it follows that term. */
+    /** How far the successor has replayed the WAL, if it follows the record's term. */
     readonly successorEnd: number | undefined;
 }
 

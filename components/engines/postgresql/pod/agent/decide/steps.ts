@@ -5,7 +5,7 @@ import type { CommitRule } from "../../leadership/rules";
 import type { Marker, Seen } from "./seen";
 
 /** A primary, and the term that it must be in. Slots and application names contain the term, so no connection reaches another one. */
-interface Source {
+export interface Source {
     readonly primary: string;
     readonly term: number;
 }
@@ -22,19 +22,27 @@ export type Step =
     | { readonly do: "start as a replica" }
     | ({ readonly do: "follow" } & Source)
     | { readonly do: "stop following" }
+    /** Removes the files of timelines that a replica has heard of and has not reached. Another history may use their numbers. */
+    | { readonly do: "forget later timelines" }
     /** Starts or promotes the server, with the rule in force before its first commit. */
     | { readonly do: "lead"; readonly term: number; readonly rule: CommitRule }
     /** Ends when no commit can be acknowledged by another rule any more. */
     | { readonly do: "enforce"; readonly rule: CommitRule }
-    /** Fails unless the rule's confirmers flush a new record of the WAL within a second. */
+    /** Fails unless the rule's confirmers flush all present WAL within a second. */
     | { readonly do: "await the confirmers"; readonly rule: CommitRule }
     /** Changes the data in place. Fails if the source has left its term by the end. */
-    | ({ readonly do: "rewind" } & Source)
+    | ({ readonly do: "rewind"; readonly fork: number } & Source)
     /** Copies beside the data that the disk has, and then replaces that and its marker at once. */
     | ({ readonly do: "copy"; readonly marker: Marker } & Source);
 
 export const write = (leadership: Leadership): Step => ({ do: "write the record", leadership });
 export const mark = (marker: Marker): Step => ({ do: "mark the disk", marker });
+
+/** For a replica whose WAL is a beginning of this term's. */
+export const enterTerm = ({ history }: Leadership): Step[] => [
+    { do: "forget later timelines" },
+    mark({ history, isPrimary: false }),
+];
 
 /** The next steps to a position that cannot change any more. A former primary never starts as one again. */
 export function leaveTerm({ marker, server }: Seen): Step[] {

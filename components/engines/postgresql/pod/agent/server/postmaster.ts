@@ -1,0 +1,94 @@
+// Starts and stops the server, and gives it its role.
+
+import { rmSync } from "node:fs";
+import { storeShared } from "../../../../../pod/shared-files";
+import { waitFor } from "../../../../../pod/wait";
+import type { CommitRule } from "../../leadership/rules";
+import { ifProgramFailed } from "../data-directory";
+import type { Local } from "./local";
+import { configurationOf, nameIn, OF_A_TERM, type Role, writeRole } from "./role";
+
+/** How long a fast shutdown may take. It waits for a checkpoint, and for replicas that are silent. */
+const STOP_SECONDS = 30;
+/** How long a step waits for a server that starts. The start goes on after that. */
+const START_SECONDS = 2;
+
+async function control({ data }: Local, seconds: number, ...args: string[]): Promise<void> {
+    const options = [`--pgdata=${data.path}`, `--timeout=${seconds}`];
+    await data.run(await data.command("pg_ctl", ...args, ...options), 2 * STOP_SECONDS);
+}
+
+export async function isRunning(local: Local): Promise<boolean> {
+    if (local.data.read("postmaster.pid") === "") return false;
+    return !(await control(local, 1, "status").catch(ifProgramFailed));
+}
+
+export async function stop(local: Local): Promise<void> {
+    for (const mode of ["fast", "immediate"]) {
+        if (!(await isRunning(local))) return;
+        await control(local, STOP_SECONDS, "stop", `--mode=${mode}`).catch(ifProgramFailed);
+    }
+    if (await isRunning(local)) throw new Error("the server does not stop");
+}
+
+/** Rejects if the server has not begun to start. */
+export async function start(local: Local, role: Role): Promise<void> {
+    const { data, output } = local;
+    if (await isRunning(local)) throw new Error("the server runs already");
+    if (role.is === "replica") {
+        storeShared(`${data.path}/standby.signal`, "");
+        for (const slot of data.list("pg_replslot").filter((name) => OF_A_TERM.test(name)))
+            rmSync(`${data.path}/pg_replslot/${slot}`, { recursive: true });
+    }
+    data.prepareStart();
+    writeRole(local, role);
+    const options = [`--log=${output}`, `--options=--config_file=${configurationOf(local)}`];
+    const failure = await control(local, START_SECONDS, "start", ...options).catch(ifProgramFailed);
+    if (failure && !(await isRunning(local))) throw failure;
+}
+
+/** The server's processes take the role at some later time. */
+export async function reload(local: Local, role: Role): Promise<void> {
+    writeRole(local, role);
+    await local.server.rows("SELECT pg_reload_conf()");
+}
+
+/** The slots exist before the promotion, so that they keep the WAL from before it for the members that are away. */
+export async function promote(local: Local, term: number, rule: CommitRule): Promise<void> {
+    await reload(local, { is: "primary", term, rule, maySkipWaits: false });
+    await keepSlots(local, term);
+    await local.server.rows("SELECT pg_promote(false)");
+}
+
+/** One slot for each other member. A slot that has lost its WAL can serve nobody, and is made again. */
+export async function keepSlots({ name, members, server }: Local, term: number): Promise<void> {
+    const wanted = members().flatMap((each) => (each === name ? [] : nameIn(term, each)));
+    await server.rows(
+        `SELECT pg_drop_replication_slot(slot_name) FROM pg_replication_slots
+        WHERE slot_name ~ $2 AND NOT active AND (slot_name <> ALL ($1) OR wal_status = 'lost')`,
+        ...[wanted, OF_A_TERM.source],
+    );
+    await server.rows(
+        `SELECT pg_create_physical_replication_slot(name, true) FROM unnest($1::name[]) name
+        WHERE name NOT IN (SELECT slot_name FROM pg_replication_slots)`,
+        wanted,
+    );
+}
+
+/** The timeline in the name of a file in pg_wal; 0 for other names. */
+export const timelineOf = (file: string): number =>
+    /^[\dA-F]{8}/.test(file) ? parseInt(file.slice(0, 8), 16) : 0;
+
+/** The server has chosen its target by these files, and would name that timeline as the parent of its own. So it is restarted. */
+export async function forgetLaterTimelines(local: Local): Promise<void> {
+    const { data, server, clock } = local;
+    const reached = await server.timeline();
+    const later = data.list("pg_wal").filter((file) => timelineOf(file) > reached);
+    if (later.length === 0) return;
+    await stop(local);
+    for (const file of later.toReversed()) rmSync(`${data.path}/pg_wal/${file}`, { force: true });
+    await start(local, { is: "replica" });
+    await waitFor({ seconds: START_SECONDS, every: 0.1, clock }, () =>
+        server.isInRecovery().catch(() => false),
+    );
+}

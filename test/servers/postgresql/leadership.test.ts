@@ -1,0 +1,156 @@
+// What the simulation of PostgreSQL's leadership assumes, on real servers: each step, and each answer that a decision rests on.
+import { readFileSync, writeFileSync } from "node:fs";
+import { setTimeout } from "node:timers/promises";
+import { afterAll, afterEach, beforeAll, describe, expect, test } from "vitest";
+import type { Durability } from "../../../components/engines/postgresql/pod/leadership/leadership.js";
+import { soon } from "../../harness/servers/waiting.js";
+import { Deciders, type Machine } from "./deciders.js";
+
+/** A cluster with one writer throughout. After each test it must be whole, and each member must have each acknowledged row. */
+function underWrites(names: readonly string[], durability: Durability) {
+    const cluster = new Deciders(names, durability);
+    const acknowledged: number[] = [];
+    const ending = new AbortController();
+    async function write(): Promise<void> {
+        for (let id = 1; !ending.signal.aborted; id++) {
+            const insert = cluster.primary.rows(`INSERT INTO public.rows VALUES (${id})`, 1);
+            await insert.then(() => acknowledged.push(id), String);
+            await setTimeout(50);
+        }
+    }
+    beforeAll(async () => {
+        await cluster.form();
+        void write();
+    });
+    afterEach(async () => {
+        await cluster.whole();
+        await soon(() => acknowledged.length).toBeGreaterThan(acknowledged.length);
+        const missing = `SELECT unnest('{${acknowledged.join()}}'::int[]) EXCEPT SELECT id FROM public.rows`;
+        for (const each of cluster.machines) await soon(() => each.rows(missing)).toEqual([]);
+    });
+    afterAll(() => (ending.abort(), cluster.bench.close()));
+    return cluster;
+}
+
+/** A commit that waits for its confirmers until the client gives up. */
+const expectNoCommit = (machine: Machine, id: number) =>
+    expect(machine.rows(`INSERT INTO public.rows VALUES (${id})`, 2)).rejects.toThrow("timeout");
+
+describe("three members", () => {
+    const cluster = underWrites(["a", "b", "c"], "quorum");
+    const replaced = (former: Machine) =>
+        cluster.until(
+            "another primary",
+            ({ isServing }) => isServing && cluster.primary !== former,
+        );
+
+    test("hand over without an election, and without new data for the former primary", async () => {
+        const [former, { term }] = [cluster.primary, cluster.state.leadership];
+        cluster.change({ successor: "b" });
+        await replaced(former);
+        await cluster.whole();
+        cluster.change({ successor: undefined });
+        expect(cluster.state.leadership).toMatchObject({ primary: "b", term: term + 1 });
+        expect(former.log).not.toMatch(/: (rewind|copy)$/m);
+    });
+
+    test("fence a primary that still runs, and rewind it later", async () => {
+        const former = cluster.primary;
+        await former.killAgent();
+        cluster.unheard = former.name;
+        await replaced(former);
+        await expectNoCommit(former, -1);
+        await former.kill();
+        cluster.unheard = undefined;
+        const { length } = former.log;
+        await former.start();
+        await cluster.whole();
+        expect(former.log.slice(length).match(/(?<=: )(rewind|copy)$/gm)).toEqual(["rewind"]);
+        expect(await former.rows("SELECT FROM public.rows WHERE id < 0")).toEqual([]);
+    });
+
+    test("vote although their WAL ends in the middle of a record", async () => {
+        const [former, replicas] = [cluster.primary, cluster.replicas];
+        const isTorn =
+            "SELECT FROM pg_sleep(0.1) WHERE pg_last_wal_receive_lsn() - pg_last_wal_replay_lsn() > 8192";
+        // The lock holds the writer back. The WAL writer flushes only whole pages.
+        void former
+            .rows(
+                `BEGIN; LOCK public.rows; SELECT pg_logical_emit_message(false, 'test', repeat('x', 100000)); SELECT pg_sleep(20)`,
+            )
+            .catch(String);
+        for (const each of replicas) await soon(() => each.rows(isTorn)).toHaveLength(1);
+        await former.kill();
+        await replaced(former);
+        await former.start();
+    });
+
+    test("forget a timeline that they have heard of and have not reached", async () => {
+        const former = cluster.primary;
+        const [{ file } = { file: "" }] = await former.rows<{ file: string }>(
+            "SELECT pg_walfile_name(pg_current_wal_lsn()) AS file",
+        );
+        const timeline = parseInt(file.slice(0, 8), 16);
+        const historyOf = ({ disk }: Machine, number: number) =>
+            `${disk}/pgdata/pg_wal/${number.toString(16).toUpperCase().padStart(8, "0")}.history`;
+        await former.kill();
+        const planted = `${readFileSync(historyOf(former, timeline), "utf8")}\n${timeline}\tFF/0\tplanted\n`;
+        for (const each of cluster.replicas) writeFileSync(historyOf(each, timeline + 1), planted);
+        await replaced(former);
+        for (const each of cluster.machines.filter((one) => one !== former))
+            expect(readFileSync(historyOf(each, timeline + 1), "utf8")).not.toContain("planted");
+        await former.start();
+    });
+
+    test("copy a replica again whose WAL the primary has removed", async () => {
+        const [replica] = cluster.replicas as [Machine];
+        await replica.kill();
+        for (let segment = 0; segment < 7; segment++)
+            await cluster.primary.rows(
+                "SELECT pg_logical_emit_message(true, 'test', ''), pg_switch_wal()",
+            );
+        await cluster.primary.rows("CHECKPOINT");
+        const { length } = replica.log;
+        await replica.start();
+        await soon(() => replica.log.slice(length)).toMatch(/: release the data\n.*: copy\n/);
+    });
+
+    test("acknowledge nothing without a replica, and go on after the loss of all", async () => {
+        for (const each of cluster.replicas) await each.kill();
+        await expectNoCommit(cluster.primary, -2);
+        const [former, replicas] = [cluster.primary, cluster.replicas];
+        await former.kill();
+        await Promise.all(replicas.map((each) => each.start()));
+        await replaced(former);
+        await former.start();
+    });
+});
+
+describe("two members", () => {
+    const cluster = underWrites(["a", "b"], "preferred");
+
+    test("go on without the replica, and then do not fail over to it", async () => {
+        const [primary, [replica]] = [cluster.primary, cluster.replicas as [Machine]];
+        await replica.kill();
+        await primary.rows("INSERT INTO public.rows VALUES (-1)");
+        await primary.kill();
+        await replica.start();
+        await cluster.until("a suspicion", ({ suspecting }) => suspecting.length > 0);
+        expect([cluster.primary.name, cluster.state.leadership.votes]).toEqual([
+            primary.name,
+            undefined,
+        ]);
+        await primary.start();
+    });
+
+    test("fail over while both confirm", async () => {
+        const [primary, [replica]] = [cluster.primary, cluster.replicas as [Machine]];
+        await primary.kill();
+        await cluster.until(
+            "the replica",
+            ({ isServing }) => isServing && cluster.primary === replica,
+        );
+        expect(await replica.rows("SELECT FROM public.rows WHERE id = -1")).toHaveLength(1);
+        await primary.start();
+    });
+});
