@@ -105,7 +105,8 @@ function fetch(world: World, member: Member, step: Extract<Step, { do: "rewind" 
         step.do === "rewind" ? "rewinds" : disk.marker ? "copies beside" : "copies",
     );
     const { log } = agent.began;
-    if (step.do === "rewind") disk.log = log;
+    if (step.do === "rewind")
+        Object.assign(disk, { log, oldest: Math.min(disk.oldest, step.fork) });
     else member.disk = { ...emptyDisk(), log, oldest: log.length, marker: step.marker };
     member.hasLostDisk = false;
     return true;

@@ -53,8 +53,7 @@ class Cluster {
         const { losesMajority, losesRecord } = this.options;
         const hasLostDisk = [...this.world.members.values()].some((each) => each.hasLostDisk);
         if (!hasLostDisk || !(losesMajority ?? losesRecord)) return false;
-        this.giveUp();
-        return this.heal();
+        return this.giveUp() === "nothing is left" || this.heal();
     }
 
     private suffer(): void {
@@ -175,7 +174,12 @@ class Cluster {
         const server = primary && observe(primary);
         const followers = (server?.is === "primary" && server.followers) || [];
         for (const name of wanted) if (!world.members.has(name)) world.addMember(name);
-        const joining = wanted.find((name) => !members.includes(name) && followers.includes(name));
+        const joining = wanted.find(
+            (name) =>
+                !members.includes(name) &&
+                followers.includes(name) &&
+                world.members.get(name)!.disk.marker,
+        );
         const unwanted = members.filter((name) => !wanted.includes(name));
         const gone = [...world.members.keys()].find(
             (name) =>
@@ -204,7 +208,7 @@ class Cluster {
     }
 
     /** `failover:`. The members without data are given up, and with them only the writes that no other member has. */
-    private giveUp(): void {
+    private giveUp(): "nothing is left" | undefined {
         const { world, history } = this;
         const all = [...world.members.values()];
         const left = all.filter(
@@ -216,9 +220,11 @@ class Cluster {
             history.count("writes that were given up");
             world.acknowledged.delete(position);
         }
+        if (left.length === 0) return "nothing is left";
         const names = left.map(({ name }) => name);
         history.note(`all members are given up but ${names.join()}`);
         world.change({ leadership: electionAmong(names, world.state.leadership) });
+        return undefined;
     }
 
     /** Ends all faults, and lets everything run by turns. */
