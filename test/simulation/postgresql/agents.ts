@@ -44,10 +44,11 @@ function seenBy(world: World, member: Member) {
 function perform(world: World, member: Member, step: Step, isCalm: boolean): boolean | "goes on" {
     const { agent, disk, process, configuration } = member;
     const waiting = () => world.now - agent.began!.at < STEP_SECONDS && "goes on";
+    const isUnlucky = () => !isCalm && world.history.random.chance(0.1);
     switch (step.do) {
         case "write the record": {
             const write = { version: agent.read!.version, leadership: step.leadership };
-            if (world.has(`${member.name}>api`) || (!isCalm && world.history.random.chance(0.1))) {
+            if (world.has(`${member.name}>api`) || isUnlucky()) {
                 world.late.push(write);
                 return false;
             }
@@ -75,7 +76,12 @@ function perform(world: World, member: Member, step: Step, isCalm: boolean): boo
         case "lead":
             // A server that has ended since the decision would start without a promotion.
             if (!configuration && !disk.marker!.isPrimary) return false;
-            member.configuration = { is: "primary", term: step.term, rule: step.rule };
+            member.configuration = {
+                is: "primary",
+                term: step.term,
+                rule: step.rule,
+                isHalfDone: isUnlucky(),
+            };
             return true;
         case "enforce":
             if (configuration?.is !== "primary") return false;

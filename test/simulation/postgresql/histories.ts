@@ -104,7 +104,7 @@ class Cluster {
                 "sees a rotation of the passwords": () => (member.password = ++world.password),
                 "is asked to lead": () => world.change({ successor: name }),
                 ...(options.scales && {
-                    "sees another size planned": () => (this.size = random.between(2, 5)),
+                    "sees another size planned": () => (this.size = random.between(1, 5)),
                 }),
                 ...(options.losesRecord && { "sees the record lost": () => this.loseRecord() }),
             } satisfies Record<string, () => unknown>),

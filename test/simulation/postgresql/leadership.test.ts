@@ -31,7 +31,7 @@ const SCENARIOS: [string, Model.Options, histories: number, reaches?: Record<str
     ["three members", THREE, 1200, { rewinds: 0.1, "copies beside": 0.1, "lost disks": 1 }],
     ["four members", { ...THREE, size: 4 }, 400],
     ["five members", FIVE, 600],
-    ["two to five members that scale", SCALING, 1000, { "removed members": 1 }],
+    ["one to five members that scale", SCALING, 1000, { "removed members": 1 }],
     [
         "members that lose their record",
         { ...SCALING, losesRecord: true },
@@ -50,6 +50,8 @@ for (const [title, options, histories, reaches] of SCENARIOS) {
     const scenario = { ...of(options, histories), reaches: { ...USUAL, ...reaches } };
     simulation.holds(`${title} keep the promises`, scenario);
 }
+
+simulation.holds("a single member leads again", of({ ...THREE, size: 1 }, 100));
 
 simulation.holds("asynchronous members become whole again", {
     ...of({ ...SCALING, durability: "async" }, 200),

@@ -100,7 +100,7 @@ function recover(world: World, member: Member, process: Process, happens: () => 
     }
     if (happens()) process.replayed = member.disk.log.length;
     const isAtEnd = !process.receiver && process.replayed === member.disk.log.length;
-    if (loaded.is === "primary" && isAtEnd && happens()) {
+    if (loaded.is === "primary" && !loaded.isHalfDone && isAtEnd && happens()) {
         process.isInRecovery = false;
         world.promote(member, loaded.term);
     }

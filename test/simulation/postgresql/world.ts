@@ -37,7 +37,12 @@ export interface Disk {
 /** What the agent has told the server. It is in memory, and ends with the server's container. */
 type Configuration =
     | { readonly is: "replica"; readonly source?: { primary: string; term: number } }
-    | { readonly is: "primary"; readonly term: number; readonly rule: CommitRule };
+    | {
+          readonly is: "primary";
+          readonly term: number;
+          readonly rule: CommitRule;
+          /** The agent was killed before it asked for the promotion. */ readonly isHalfDone?: boolean;
+      };
 
 /** A WAL receiver, and its sender. Each side notices late that the other has gone. */
 export interface Connection {

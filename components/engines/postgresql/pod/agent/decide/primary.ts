@@ -12,6 +12,9 @@ const ALONE_SECONDS = 4;
 /** How long a stopped primary waits for its successor to replay the last WAL. An election follows then. */
 const HANDOVER_SECONDS = 2;
 
+/** How long a server may take to answer as a primary. It then starts as a replica: a killed agent may have left its promotion half done. */
+const START_SECONDS = 30;
+
 export function lead(round: Round): Step[] {
     const { marker, server, state } = round;
     const { leadership } = state;
@@ -34,7 +37,8 @@ export function lead(round: Round): Step[] {
 /** A rule enters the record before it is enforced. The earlier ones leave the record when its confirmers have all their writes. */
 function serve(round: Round, marker: Marker, { followers, rule: given }: Primary): Step[] {
     const { leadership, successor } = round.state;
-    if (!followers) return [];
+    if (!followers)
+        return round.hasLasted("start", START_SECONDS) ? [write(withElection(leadership))] : [];
     if (!marker.isPrimary) return [mark({ ...marker, isPrimary: true })];
     const [last, rule] = [leadership.rules.at(-1)!, wantedRule(round, followers)];
     const enforce: Step = { do: "enforce", rule };
@@ -42,7 +46,7 @@ function serve(round: Round, marker: Marker, { followers, rule: given }: Primary
         return [write({ ...leadership, rules: withRule(leadership.rules, rule) }), enforce];
     const confirming = rule.confirmers.filter((name) => followers.includes(name));
     if (leadership.rules.length > 1 || !leadership.isServing || !isSameRule(rule, given)) {
-        if (confirming.length < rule.needed) return [enforce];
+        if (confirming.length < rule.needed) return isSameRule(rule, given) ? [] : [enforce];
         const settled = { ...leadership, rules: [rule], isServing: true };
         return [enforce, { do: "await the confirmers", rule }, write(settled)];
     }

@@ -1,6 +1,6 @@
 // The file in which a disk says what its data is. It is outside of the data directory, because a copy or a rewind would bring the primary's.
 
-import { existsSync, renameSync } from "node:fs";
+import { existsSync, renameSync, rmSync } from "node:fs";
 import { readTextIfAny, storeShared } from "../../../../../pod/shared-files";
 import type { Marker, Seen } from "../decide/seen";
 import type { Local } from "./local";
@@ -28,7 +28,9 @@ export async function readMarker(local: Local): Promise<Pick<Seen, "marker" | "i
 
 export function writeMarker(local: Local, marker: Marker): void {
     // A start that a killed agent has requested may come late. With this file it gives no primary.
-    if (!marker.isPrimary) storeShared(`${local.data.path}/standby.signal`, "");
+    const signal = `${local.data.path}/standby.signal`;
+    if (marker.isPrimary) rmSync(signal, { force: true });
+    else storeShared(signal, "");
     store(local, { marker });
 }
 

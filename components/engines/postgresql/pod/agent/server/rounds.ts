@@ -1,5 +1,6 @@
 // The loop of an agent that runs its server: it reads the record, asks the servers, decides, and takes the steps.
 
+import { isDeepStrictEqual } from "node:util";
 import type { ClusterState, Leadership } from "../../leadership/leadership";
 import { decide } from "../decide/member";
 import type { Memory, Seen } from "../decide/seen";
@@ -18,11 +19,14 @@ export interface Version {
     readonly write: (leadership: Leadership) => Promise<unknown>;
 }
 
-/** The pause after a round without steps, in seconds: while the primary serves, and while leadership may change. */
+/** The pause between two rounds, in seconds. One change of the record is often followed by the next, so it is short for a while then. */
 const PAUSE = { calm: 0.5, busy: 0.05 };
+const BUSY_SECONDS = 5;
 
 export class Rounds {
     private memory: Memory = new Map();
+    private state: ClusterState | undefined;
+    private changedAt = -Infinity;
 
     public constructor(
         private readonly local: Local,
@@ -40,15 +44,12 @@ export class Rounds {
             local.log(`${local.name}: ${step.do}`);
             await this.perform(step, seen, version);
         }
-        const { server, state } = seen;
+        const { server, state, now } = seen;
         if (steps.length === 0 && server.is === "primary" && server.followers)
             await keepSlots(local, server.term);
-        const isCalm =
-            !state ||
-            (state.leadership.isServing &&
-                state.leadership.suspecting.length === 0 &&
-                state.successor === undefined);
-        return isCalm && steps.length === 0 ? PAUSE.calm : PAUSE.busy;
+        if (steps.length > 0 || !isDeepStrictEqual(state, this.state)) this.changedAt = now;
+        this.state = state;
+        return now < this.changedAt + BUSY_SECONDS ? PAUSE.busy : PAUSE.calm;
     }
 
     private async perform(step: Step, seen: Seen, version: Version | undefined): Promise<unknown> {
