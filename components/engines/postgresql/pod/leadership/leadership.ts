@@ -94,7 +94,8 @@ export function nextTerm(
     const rule = {
         primary,
         confirmers: members.filter((name) => name !== primary && present.includes(name)).sort(),
-        needed: neededAmong(members),
+        // Only the primary itself records that it is alone. It may have lost its disk since its vote, and no election could end then.
+        needed: Math.max(1, neededAmong(members)),
         isAsync: durability === "async",
     };
     const [history, rules] = [continued(position, term), withRule(leadership.rules, rule)];
