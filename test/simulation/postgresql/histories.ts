@@ -221,6 +221,9 @@ class Cluster {
             world.acknowledged.delete(position);
         }
         if (left.length === 0) return "nothing is left";
+        // The number of a term is used again if the record and all of its disks are lost.
+        if (world.promoted.term > world.state.leadership.term)
+            world.promoted = { term: 0, log: [] };
         const names = left.map(({ name }) => name);
         history.note(`all members are given up but ${names.join()}`);
         world.change({ leadership: electionAmong(names, world.state.leadership) });

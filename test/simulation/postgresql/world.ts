@@ -117,7 +117,7 @@ export class World {
     /** The position of each acknowledged write -> its record. */
     public readonly acknowledged = new Map<number, number>();
     /** The newest term in which a server was promoted, and its log at that time. */
-    private promoted = { term: 0, log: [] as Log };
+    public promoted = { term: 0, log: [] as Log };
     private records = 0;
 
     /** The first member has just run `initdb`. */
