@@ -39,7 +39,7 @@ const spec = join(values.outDir, "components/specification/spec.d.ts");
 writeFileSync(spec, withComments(readFileSync(spec, "utf8")));
 cpSync("components", join(values.outDir, "components"), {
     recursive: true,
-    filter: (file) => !file.endsWith(".ts"),
+    filter: (file) => !/\.(ts|md)$/.test(file),
 });
 const bundled = [
     ...bundleClient(join(values.outDir, "components", "running")),

@@ -243,7 +243,13 @@ test("no accepted change removes an object that holds data", async () => {
 
 describe("another release of Quorum, with other defaults", () => {
     test.each(ENGINE_NAMES)("plans nothing for a running cluster of %s", async (name) => {
-        const input: ClusterSpecInput = { name: "orders", engine: name, zones: ["a", "b", "c"] };
+        const input: ClusterSpecInput = {
+            name: "orders",
+            engine: name,
+            zones: ["a", "b", "c"],
+            // MySQL's other default is 8.4.
+            ...(name === "mysql" && { allowChanges: ["trust:server"] }),
+        };
         // The cluster record has the time of its creation.
         const found = {
             members: [],
