@@ -62,7 +62,7 @@ describe("a database of one member", () => {
         ],
         [
             "gets no member without the membership job",
-            { replicas: 3 },
+            { replicas: 3, allowChanges: ["trust:server"] },
             without("Job", "database-membership"),
             /part-b-0, part-c-0 cannot join or leave/,
         ],
