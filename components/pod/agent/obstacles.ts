@@ -120,7 +120,7 @@ interface Crowding {
     readonly hasPooler?: true;
 }
 
-/** A server has no free connection. `ending` is the command that ends idle sessions. A restart is no remedy: the clients connect again. */
+/** A server has no free connection. A restart is no remedy: the clients connect again. */
 export function noConnections(
     member: Member,
     { holder, ending, hasPooler }: Crowding = {},
