@@ -224,6 +224,7 @@ class Cluster {
         // The number of a term is used again if the record and all of its disks are lost.
         if (world.promoted.term > world.state.leadership.term)
             world.promoted = { term: 0, log: [] };
+        history.count("forced failovers");
         const names = left.map(({ name }) => name);
         history.note(`all members are given up but ${names.join()}`);
         world.change({ leadership: electionAmong(names, world.state.leadership) });

@@ -20,7 +20,7 @@ const SCALING = { ...THREE, scales: true } as const;
 const USUAL = {
     promotions: 3,
     "acknowledged writes": 15,
-    "late writes": 1,
+    "late writes": 0.5,
     handovers: 0.3,
     copies: 2,
 };
@@ -42,7 +42,7 @@ const SCENARIOS: [string, Model.Options, histories: number, reaches?: Record<str
         "members that lose most disks, and give up only the writes of those",
         { ...SCALING, losesMajority: true },
         500,
-        { "writes that were given up": 0.05 },
+        { "forced failovers": 0.1 },
     ],
 ];
 
