@@ -1,5 +1,6 @@
 // The part of the cluster record that decides who leads PostgreSQL, and the changes that begin and end a term. README.md has the protocol.
 
+import { without } from "../../../../pod/record";
 import { compare, continued, type History, type Position } from "./history";
 import { type CommitRule, cover, neededAmong, withRule } from "./rules";
 
@@ -45,7 +46,7 @@ export const NO_LEADERSHIP: Leadership = {
 };
 
 export const staying = ({ members, leaving }: ClusterState): string[] =>
-    members.filter((name) => !leaving.includes(name));
+    without(members, ...leaving);
 
 /** Whether an election may depend on this member's data. Only otherwise may that data be changed in place, or deleted. */
 export const dependsOn = ({ rules, votes = {} }: Leadership, member: string): boolean =>

@@ -1,5 +1,7 @@
 // Which members have an acknowledged write.
 
+import { without } from "../../../../pod/record";
+
 /** A write that is acknowledged by this rule is on the disk of the primary, and on those of `needed` confirmers. */
 export interface CommitRule {
     readonly primary: string;
@@ -17,8 +19,7 @@ export const neededAmong = (members: readonly string[]): number => Math.floor(me
 export const cover = (members: readonly string[], rules: readonly CommitRule[]): boolean =>
     rules.every(
         ({ primary, confirmers, needed }) =>
-            members.includes(primary) ||
-            confirmers.filter((name) => !members.includes(name)).length < needed,
+            members.includes(primary) || without(confirmers, ...members).length < needed,
     );
 
 export const isSameRule = (one: CommitRule, other: CommitRule): boolean =>

@@ -1,5 +1,6 @@
 // The decisions of the member that the record names as the primary.
 
+import { union } from "../../../../../pod/record";
 import { compare, positionIn, termOf } from "../../leadership/history";
 import { nextTerm, staying, withElection } from "../../leadership/leadership";
 import { type CommitRule, isSameRule, neededAmong, withRule } from "../../leadership/rules";
@@ -59,7 +60,7 @@ function wantedRule({ self, state, hasLasted }: Round, followers: readonly strin
     const [last, members] = [leadership.rules.at(-1)!, staying(state)];
     const isFit = (name: string) => members.includes(name) && !leadership.rebuilding.includes(name);
     const present = followers.filter(isFit);
-    const known = [...new Set([...last.confirmers, ...present])].sort();
+    const known = union(last.confirmers, present).sort();
     const rule = { primary: self, needed: neededAmong(members), isAsync: durability === "async" };
     if (present.length >= rule.needed) return { ...rule, confirmers: known.filter(isFit) };
     if (durability === "preferred" && (last.needed === 0 || hasLasted("alone", ALONE_SECONDS)))

@@ -1,6 +1,7 @@
 // The decisions of a member while the record names another one as the primary.
 
 import { isDeepStrictEqual } from "node:util";
+import { without } from "../../../../../pod/record";
 import { forkOf } from "../../leadership/history";
 import { dependsOn, type Leadership, withElection } from "../../leadership/leadership";
 import { cover } from "../../leadership/rules";
@@ -14,7 +15,7 @@ const SILENT_SECONDS = 4;
 const RELEASE_SECONDS = 10;
 
 const listing = (names: readonly string[], name: string, isListed: boolean) => [
-    ...names.filter((each) => each !== name),
+    ...without(names, name),
     ...(isListed ? [name] : []),
 ];
 

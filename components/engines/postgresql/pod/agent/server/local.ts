@@ -26,12 +26,3 @@ export interface Local {
 
 /** An expression of SQL for a position in the WAL as a number of bytes, which is exact up to 8 PiB. */
 export const inBytes = (lsn: string): string => `(${lsn} - '0/0')::float8`;
-
-/** A position as PostgreSQL writes it. */
-export const lsnOf = (bytes: number): string =>
-    `${Math.floor(bytes / 2 ** 32).toString(16)}/${(bytes % 2 ** 32).toString(16)}`;
-
-export function bytesOf(lsn: string): number {
-    const [high = "", low = ""] = lsn.split("/");
-    return parseInt(high, 16) * 2 ** 32 + parseInt(low, 16);
-}

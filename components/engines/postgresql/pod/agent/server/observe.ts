@@ -1,17 +1,18 @@
 // Asks the servers for what a decision needs (../decide/seen.ts).
 
+import { formatLsn, parseLsn } from "../../backup/wal";
 import type { ClusterState } from "../../leadership/leadership";
 import { MAX_LAG_BYTES } from "../../plans";
 import { ifProgramFailed } from "../data-directory";
 import type { Seen, Server } from "../decide/seen";
 import type { Source } from "../decide/steps";
-import { bytesOf, inBytes, type Local, lsnOf } from "./local";
+import { inBytes, type Local } from "./local";
 import { readMarker } from "./marker";
 import { isRunning, timelineOf } from "./postmaster";
 import { hasRemoved } from "./rebuild";
 import { nameIn, readRole, type Role } from "./role";
 
-const PRIMARY = `SELECT pg_is_in_recovery() AS recovers, CASE WHEN NOT pg_is_in_recovery() THEN ARRAY(
+const PRIMARY = `SELECT CASE WHEN NOT pg_is_in_recovery() THEN ARRAY(
     SELECT application_name FROM pg_stat_replication
     WHERE state = 'streaming' AND pg_current_wal_flush_lsn() - flush_lsn <= ${MAX_LAG_BYTES}) END AS names`;
 
@@ -107,7 +108,12 @@ async function detached(local: Local): Promise<Server> {
 async function hasRecordAt({ data }: Local, position: number): Promise<boolean> {
     const segments = data.list("pg_wal").filter((file) => file.length === 24);
     const command = await data.command(
-        ...["pg_waldump", `--path=${data.path}/pg_wal`, `--start=${lsnOf(position)}`, "--limit=1"],
+        ...[
+            "pg_waldump",
+            `--path=${data.path}/pg_wal`,
+            `--start=${formatLsn(position)}`,
+            "--limit=1",
+        ],
         `--timeline=${Math.max(...segments.map(timelineOf))}`,
     );
     const result = await data.run(command).catch(ifProgramFailed);
@@ -121,5 +127,5 @@ async function lastRecordOf({ data }: Local): Promise<number | undefined> {
     if (!data.isComplete) return undefined;
     const control = await data.control();
     const isClean = control("Database cluster state") === "shut down";
-    return isClean ? bytesOf(control("Latest checkpoint location")) : undefined;
+    return isClean ? parseLsn(control("Latest checkpoint location")) : undefined;
 }

@@ -1,6 +1,7 @@
 // Starts and stops the server, and gives it its role.
 
 import { rmSync } from "node:fs";
+import { without } from "../../../../../pod/record";
 import { storeShared } from "../../../../../pod/shared-files";
 import { waitFor } from "../../../../../pod/wait";
 import type { CommitRule } from "../../leadership/rules";
@@ -62,7 +63,7 @@ export async function promote(local: Local, term: number, rule: CommitRule): Pro
 
 /** One slot for each other member. A slot that has lost its WAL can serve nobody, and is made again. */
 export async function keepSlots({ name, members, server }: Local, term: number): Promise<void> {
-    const wanted = members().flatMap((each) => (each === name ? [] : nameIn(term, each)));
+    const wanted = without(members(), name).map((each) => nameIn(term, each));
     await server.rows(
         `SELECT pg_drop_replication_slot(slot_name) FROM pg_replication_slots
         WHERE slot_name ~ $2 AND NOT active AND (slot_name <> ALL ($1) OR wal_status = 'lost')`,

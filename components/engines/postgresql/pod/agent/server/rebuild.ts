@@ -1,9 +1,10 @@
 // Gives a member new data from the primary, by PostgreSQL's own programs.
 
 import { waitFor } from "../../../../../pod/wait";
+import { formatLsn } from "../../backup/wal";
 import type { Marker } from "../decide/seen";
 import type { Source } from "../decide/steps";
-import { type Local, lsnOf } from "./local";
+import type { Local } from "./local";
 import { copyOf, readMarker, replaceByCopy } from "./marker";
 import { isRunning, start, stop } from "./postmaster";
 import { configurationOf, nameIn } from "./role";
@@ -13,7 +14,7 @@ const LONGEST_SECONDS = 48 * 3600;
 
 /** Whether the primary has removed the WAL at this position. The first eight digits of a segment's name are its timeline. */
 export async function hasRemoved({ ask }: Local, primary: string, position: number) {
-    const query = `SELECT min(right(name, 16)) > right(pg_walfile_name('${lsnOf(position)}'), 16) AS "isRemoved"
+    const query = `SELECT min(right(name, 16)) > right(pg_walfile_name('${formatLsn(position)}'), 16) AS "isRemoved"
         FROM pg_ls_waldir() WHERE name ~ '^[0-9A-F]{24}$'`;
     return (await ask<{ isRemoved: boolean }>(primary, query)).isRemoved;
 }
