@@ -2,6 +2,7 @@
 // list its assumptions). No acknowledged write is lost, no former primary acknowledges one that its successor lacks, and the cluster
 // becomes whole when the faults end.
 import path from "node:path";
+import { IS_LONG } from "../../harness/depth.js";
 import type { Defect } from "../driver/compile.js";
 import { type Scenario, Simulation } from "../driver/simulation.js";
 import type * as Model from "./histories.js";
@@ -20,7 +21,7 @@ const SCALING = { ...THREE, scales: true } as const;
 const USUAL = {
     promotions: 3,
     "acknowledged writes": 15,
-    "late writes": 0.5,
+    "late writes": 1,
     handovers: 0.3,
     copies: 2,
 };
@@ -42,7 +43,8 @@ const SCENARIOS: [string, Model.Options, histories: number, reaches?: Record<str
         "members that lose most disks, and give up only the writes of those",
         { ...SCALING, losesMajority: true },
         500,
-        { "forced failovers": 0.1 },
+        // Few histories give up a write, so a short run has too few for that average.
+        { "forced failovers": 0.1, ...(IS_LONG && { "writes that were given up": 0.05 }) },
     ],
 ];
 
