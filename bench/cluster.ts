@@ -2,7 +2,7 @@
 import { kubectl, kubeconfigPath } from "../sandbox/index.js";
 import { eventually, isReady, Namespace } from "../test/harness/pods/kubernetes.js";
 import { mysqlClient, primaryOfRecord } from "../test/harness/pods/mysql-client.js";
-import { primaryByLabel } from "../test/harness/pods/patroni.js";
+
 import { postgresqlClient } from "../test/harness/pods/postgresql-client.js";
 import { Stack, succeeded, type Config } from "../test/harness/pods/stack.js";
 import { mysqlGroup } from "../test/harness/pods/subjects.js";
@@ -36,7 +36,7 @@ const OF_ENGINE = {
         config: { engine: "postgresql", version: "18", image: "localhost/postgresql:18" },
         container: "postgresql",
         client: postgresqlClient,
-        leader: primaryByLabel,
+        leader: primaryOfRecord,
     },
     mysql: {
         config: { engine: "mysql", version: "9.7.4", image: "localhost/mysql:9.7" },

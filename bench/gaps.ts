@@ -75,9 +75,9 @@ export const gaps: Section = {
     title: "Failover time: write gaps",
     includes: [
         "A gap is the longest time between two acknowledged writes. One client writes a row every 20 ms, until all members are back and a write has succeeded. The benchmark fails if Quorum loses an acknowledged write.",
-        "Both sides have three members over three zones, and the same image, resources, disks and time limits.",
+        "Both sides have three members over three zones, and the same image, resources and disks. MySQL has the same time limits on both sides, and Patroni the shortest lock that it accepts.",
         "Each round begins with pods that have never restarted. Kubernetes delays a further restart (CrashLoopBackOff), and then the gap can be as long as after a power cut.",
-        "Quorum: the client uses the write Service. The planned switchover is a change of `primary` and `pulumi up`. PostgreSQL's times include the vote before a promotion.",
+        "Quorum: the client uses the write Service. The planned switchover is a change of `primary` and `pulumi up`. ",
         "Raw Patroni: a StatefulSet with quorum commit, and a Service that selects Patroni's label. Patroni's API makes the switchover.",
         "Raw group replication: a StatefulSet, and a client that finds the primary itself. `group_replication_set_as_primary` makes the switchover, also in preStop. If the group stays broken for more than a minute, the benchmark repairs it as an administrator would. A longer gap includes that wait.",
     ],

@@ -1,6 +1,6 @@
 // Patroni without Quorum, for comparison: a StatefulSet of three pods, with ConfigMaps as the store and a Service that selects the pod
-// which Patroni labels as primary, as Patroni's documentation describes. The timing, durability, pg_rewind, slots, failsafe mode and TLS
-// are those of Quorum's members, so that only the setup around Patroni differs.
+// which Patroni labels as primary, as Patroni's documentation describes. Its lock has the shortest time that Patroni accepts. Durability,
+// pg_rewind, slots and TLS are those of Quorum's members.
 import { randomBytes } from "node:crypto";
 import { kubectl } from "../sandbox/index.js";
 import { eventually, isReady, Namespace } from "../test/harness/pods/kubernetes.js";
@@ -17,7 +17,7 @@ const WRITE = `${RAW}-write`;
 const READ = `${RAW}-read`;
 const PRIVATE = "/run/bench";
 
-export function configuration(password: string): string {
+function configuration(password: string): string {
     const tls = { certfile: `${PRIVATE}/tls.crt`, keyfile: `${PRIVATE}/tls.key` };
     const account = (username: string) => ({ username, password });
     return JSON.stringify({

@@ -9,6 +9,7 @@ import { findCluster } from "./clusters";
 import { runBackup } from "./commands/backup";
 import { type Selection, showLogs } from "./commands/logs";
 import { type Forwarding, forwardPort } from "./commands/port-forward";
+import { rebuild } from "./commands/rebuild";
 import { type Rehearse, rehearse } from "./commands/rehearse";
 import { writeReport } from "./commands/report";
 import { type Restart, restart } from "./commands/restart";
@@ -232,6 +233,14 @@ function addOperating(program: Command, invocation: Invocation): void {
         .action(async (name: string | undefined, options: Restart) => {
             const { kubernetes, cluster, member } = await invocation.open(name, true);
             await restart(kubernetes, cluster, { ...options, member }, advising);
+        });
+    program
+        .command("rebuild")
+        .description("let a replica of PostgreSQL copy the primary's data again")
+        .argument("<member>", "the replica")
+        .action(async (name: string) => {
+            const { kubernetes, cluster, member } = await invocation.open(name, true);
+            await rebuild(kubernetes, cluster, member, advising);
         });
 }
 

@@ -288,12 +288,13 @@ function registerMembers(
     }: Pick<Membership, "check"> & Omit<MemberArgs, "storage" | "previous">,
     { kubernetes, running }: Request,
 ): ReadonlyMap<Member, MemberResource> {
-    const { facts } = afterBase;
+    const { engine, facts } = afterBase;
+    const areTogether = Boolean(running?.record && engine.stopOfAll?.(running.record));
     const members = new Map<Member, MemberResource>();
     const storages = new Map(places.map((place) => [place, openStorage(place.cluster)]));
     // If Kubernetes does not say what runs, assume that every member runs.
     const isThere = (member: Member) =>
-        running?.members.some(({ name }) => name === member.name) ?? true;
+        !areTogether && (running?.members.some(({ name }) => name === member.name) ?? true);
     for (const member of facts.chain) {
         const place = placeOf(member, places);
         const needed = [

@@ -61,17 +61,40 @@ export async function runAdminClient(
 
 const CHANNELS = { stdin: 0, stdout: 1, stderr: 2, result: 3, size: 4 };
 
+type Target = Readonly<Record<"namespace" | "pod" | "container", string>>;
+
+function execPath(
+    { namespace, pod, container }: Target,
+    command: readonly string[],
+    streams: Record<string, boolean>,
+): string {
+    const words = command.map((word) => `&command=${encodeURIComponent(word)}`).join("");
+    return pathOf("pods", { namespace, name: `${pod}/exec` }, { container, ...streams }) + words;
+}
+
+/** Runs a command without input. */
+export async function runIn(kubernetes: Kubernetes, target: Target, command: readonly string[]) {
+    let [result, output] = ["", ""];
+    const path = execPath(target, command, { stdout: true, stderr: true });
+    const { closed } = await openChannels(kubernetes, path, (channel, data) => {
+        if (channel === CHANNELS.result) result += data.toString();
+        else output += data.toString();
+        return undefined;
+    });
+    await closed;
+    return { exitCode: exitCodeOf(result), output };
+}
+
 async function exec(
     kubernetes: Kubernetes,
-    { namespace, pod, container }: { namespace: string; pod: string; container: string },
+    target: Target,
     args: readonly string[],
     { stdin, stdout, stderr }: Streams,
 ): Promise<number> {
     const tty = stdin instanceof ReadStream && stdout instanceof WriteStream;
-    const query = { container, stdin: true, stdout: true, stderr: !tty, tty };
+
     const command = ["bash", `${PATHS.scripts}/${tty ? "client" : "piped"}.sh`, ...args];
-    const words = command.map((word) => `&command=${encodeURIComponent(word)}`).join("");
-    const path = pathOf("pods", { namespace, name: `${pod}/exec` }, query) + words;
+    const path = execPath(target, command, { stdin: true, stdout: true, stderr: !tty, tty });
     const pieces = inPieces();
     const withoutMark = untilMark(() => {
         stdin.unpipe(pieces);

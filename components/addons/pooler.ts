@@ -44,7 +44,7 @@ const MEMORY_LIMIT = "256Mi";
 /** For the containers that write the list of users. They have the memory of a job, because they run the same program. */
 const FOLLOWING = { cpu: "10m", memory: "128Mi" };
 const MAX_CLIENTS = 1000;
-/** A connection ends if its peer has taken no data for this time. Patroni needs about as long to replace a lost primary. */
+/** A connection ends if its peer has taken no data for this time.  */
 const SILENCE_SECONDS = 30;
 /** How long the server's certificate is valid: as long as its CA. PgBouncer reads it only at the start. */
 const CERTIFICATE_DAYS = 3650;
@@ -57,7 +57,7 @@ const GRACE_SECONDS = LEAVING_SECONDS + 30;
 /** How long a transaction may wait for a connection: PgBouncer's default, which is longer than a failover. */
 const WAIT_SECONDS = 120;
 
-/** The user for PgBouncer's commands. The members and the membership job log in as this user, with Patroni's password. */
+/** The user for PgBouncer's commands. The members and the membership job log in as this user, with a password of its own. */
 const ADMIN = "quorum";
 
 const CONFIGURATION = "/etc/pooler/configuration";

@@ -15,6 +15,7 @@ import type { JobFacts, PodFacts } from "../plan/facts";
 import type { Member, Role } from "../plan/topology";
 import { PATHS } from "../pod/paths";
 import { AGENT_PORT, type CertificatesPlan } from "../pod/plans";
+import type { ClusterRecord } from "../pod/record";
 import type { Driver } from "./bundle";
 
 /** A port that the members listen on. */
@@ -124,6 +125,8 @@ export interface ContainerPlan {
     readonly scratch?: Readonly<Record<string, string | Scratch>>;
     /** Mounts single files of the engine's folder `scripts`: path -> file name. */
     readonly files?: Readonly<Record<string, string>>;
+    /** Mounts copies of folders of another image, at the same paths. One container of a pod can have them. */
+    readonly borrows?: { readonly image: string; readonly folders: readonly string[] } | undefined;
     /** Mounts a token of the pod's service account below {@link PATHS.api}. */
     readonly api?: boolean;
     /** Requests and limits. `spec`: those of `quorum:resources`, for containers that run the database. */
@@ -133,7 +136,7 @@ export interface ContainerPlan {
 /** What a container of the database's image needs for the vendor's programs. */
 export type Needs = Pick<
     ContainerPlan,
-    "env" | "configuration" | "credentials" | "certificates" | "scratch" | "files"
+    "env" | "configuration" | "credentials" | "certificates" | "scratch" | "files" | "borrows"
 >;
 
 /** An engine's part of a job. A change of it runs the job again. */
@@ -153,10 +156,7 @@ export interface JobPart extends Pick<ContainerPlan, "secrets" | "configuration"
 export interface MemberPlan {
     /** The database's container. It gets the certificates and the configuration. The agent mounts the same disk and scratch directories. */
     readonly server: Needs &
-        Pick<
-            ContainerPlan,
-            "ports" | "startup" | "readiness" | "liveness" | "temporary" | "api"
-        > & {
+        Pick<ContainerPlan, "ports" | "startup" | "readiness" | "liveness" | "temporary"> & {
             readonly data: string;
             /** For a role with other needs. Default: `quorum:resources`. */
             readonly resources?: ContainerPlan["resources"];
@@ -401,6 +401,8 @@ export interface Engine {
      * Such an image also has older versions. Returns `undefined` for any other repository. Left out when the tag has the version.
      */
     readonly versionOfRepository?: (repository: string) => string | undefined;
+    /** Reads the database's version from a tag that does not begin with it: 18 from `0.8.1-pg18`. Left out if all tags do. */
+    readonly versionOfTag?: (tag: string) => string | undefined;
     /** A member's memory when the configuration has none. Default: `1Gi`. */
     readonly defaultMemory?: string;
     /** The name of the database container. */
@@ -447,6 +449,8 @@ export interface Engine {
      * the jobs' verbs `majorUpgrade`. The members' pods must not depend on the version then, and the record has that of the data.
      */
     readonly majorUpgrade?: (to: string) => string;
+    /** Why the next update of this cluster must restart all members at once, as sentences for the preview; `undefined` if it need not. */
+    readonly stopOfAll?: (record: ClusterRecord) => string | undefined;
     readonly certificates: CertificatesPart;
     /** The job that checks the cluster before members are restarted. Scaling must not change it. */
     readonly upgradeCheck: (facts: JobFacts) => JobPart;
@@ -459,8 +463,6 @@ export interface Engine {
     readonly member: (facts: PodFacts, member: Member) => MemberPlan;
     /** Access of every member in the Kubernetes cluster that has the record, in addition to that record and the reports. */
     readonly homeAccess?: (facts: PodFacts) => readonly AccessRule[];
-    /** Access of a member in its own Kubernetes cluster, in addition to its StatefulSet and its pod. */
-    readonly memberAccess?: (facts: PodFacts, member: Member) => readonly AccessRule[];
     /** What `client.sh` needs in the client pod, for people (client-pod.ts). */
     readonly client: (facts: PodFacts) => Needs;
     readonly membership: (facts: JobFacts) => JobPart;

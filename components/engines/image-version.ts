@@ -15,6 +15,7 @@ export function versionOfImage(engine: Engine, image: string): string | undefine
     return reference === undefined
         ? undefined
         : (engine.versionOfRepository?.(reference.repository) ??
+              engine.versionOfTag?.(reference.tag ?? "") ??
               VERSION_OF_TAG.exec(reference.tag ?? "")?.[1]);
 }
 

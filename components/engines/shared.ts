@@ -52,7 +52,6 @@ export const memberAccess = (engine: Engine, facts: PodFacts, self: Member): Acc
     { apiGroup: "apps", resource: "statefulsets", names: [self.name], verbs: ["get"] },
     // An agent that starts in a deleted pod ends by itself (pod/agent/main.ts).
     { apiGroup: "", resource: "pods", names: [podOf(self.name)], verbs: ["get"] },
-    ...(engine.memberAccess?.(facts, self) ?? []),
 ];
 
 const requestOf = (object: string) => `quantity(${object}.spec.resources.requests.storage)`;

@@ -11,11 +11,12 @@ export interface Account {
     readonly dependencies: readonly pulumi.Resource[];
 }
 
-/** Registers a service account, and its role if it has any rights. */
+/** Registers a service account, and its role if it has any rights. `role` is the name of that. */
 export function registerAccount(
     owner: Cluster,
     metadata: Metadata,
     rules: readonly AccessRule[],
+    role = metadata.name,
 ): Account {
     // An account does not wait for what its pod waits for. After a refused deletion, Pulumi walks every path of dependencies
     // (`TransitiveDependenciesOf`, CLI 3.260). With the paths through accounts, that took minutes.
@@ -34,7 +35,7 @@ export function registerAccount(
     if (rules.length === 0) {
         return { name, dependencies: [account] };
     }
-    const binding = registerRole(cluster, metadata.name, metadata, { name }, rules);
+    const binding = registerRole(cluster, role, { ...metadata, name: role }, { name }, rules);
     return { name, dependencies: [account, binding] };
 }
 

@@ -76,7 +76,10 @@ function newestOf(cluster: Cluster, { input, hasAdmissionPolicy, running }: Base
     return {
         plan: membershipHash(cluster),
         pods: files.roles,
-        ...(engine.majorUpgrade && { wantedMajor: `${majorOf(spec.version)}` }),
+        ...(engine.majorUpgrade && {
+            wantedMajor: `${majorOf(spec.version)}`,
+            previous: facts.previous,
+        }),
         first: facts.first.name,
         mayBeBusy: allowedBy("membersAway", spec.allowChanges),
         hasPolicy: hasAdmissionPolicy,

@@ -23,7 +23,7 @@ interface Inputs extends Omit<ObjectName, "metadata"> {
 
 const KINDS: Partial<Record<string, string>> = { configmaps: "ConfigMap", secrets: "Secret" };
 
-/** The object, and those that it lets pods change: Patroni creates its ConfigMaps by itself. */
+/** The object, and those that it lets pods change or delete. */
 function objectsOf({
     apiVersion,
     kind,
@@ -32,7 +32,8 @@ function objectsOf({
 }: Inputs): ObjectName[] {
     const named = (name: string) => ({ name, ...(namespace !== undefined && { namespace }) });
     const changed = rules.flatMap(({ resources = [], resourceNames = [], verbs = [] }) => {
-        const kind = verbs.includes("patch") && KINDS[resources[0] ?? ""];
+        const kind =
+            verbs.some((verb) => ["patch", "delete"].includes(verb)) && KINDS[resources[0] ?? ""];
         return kind
             ? resourceNames.map((name) => ({ apiVersion: "v1", kind, metadata: named(name) }))
             : [];

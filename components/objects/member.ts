@@ -47,10 +47,9 @@ export class MemberResource extends pulumi.ComponentResource {
         this.member = member;
         this.disk = args.storage.diskOf(member, this, args.newDiskSize);
         this.service = registerMemberService(cluster, member);
-        const account = registerAccount(cluster, metadata, [
-            ...memberAccess(engine, facts, member),
-            claimAccess(facts, member),
-        ]);
+        // The role of earlier releases has the member's own name. So their pods keep their rights until the update has replaced them.
+        const rights = [...memberAccess(engine, facts, member), claimAccess(facts, member)];
+        const account = registerAccount(cluster, metadata, rights, `${member.name}-agent`);
         const dependsOn = [
             ...options.dependsOn,
             this.disk.claim,

@@ -22,7 +22,7 @@ export function registerNetworkPolicy(cluster: Cluster): void {
     const isBlind = spec.layout === "cluster-per-zone" && !policySeesNodes(spec.platform);
     const open = engine.ports(spec).filter(({ scope }) => scope !== "peer" || isBlind);
     const clients = clientsOf(spec, surroundings);
-    const own = { matchLabels: clusterSelector(spec) };
+    const [own, { peerRanges }] = [{ matchLabels: clusterSelector(spec) }, surroundings];
     new k8s.networking.v1.NetworkPolicy(
         cluster.named(`${spec.name}-ingress`),
         {
@@ -32,10 +32,11 @@ export function registerNetworkPolicy(cluster: Cluster): void {
                 policyTypes: ["Ingress"],
                 ingress: [
                     { ports: tcp(open), ...(clients && { from: clients }) },
-                    {
-                        from: [{ podSelector: own }, ...surroundings.peerRanges.map(ipBlock)],
-                        ports: tcp(engine.ports(spec)),
-                    },
+                    // Without a list of ports, because the pods of an earlier release may need others until they are replaced.
+                    { from: [{ podSelector: own }] },
+                    ...(peerRanges.length > 0
+                        ? [{ from: peerRanges.map(ipBlock), ports: tcp(engine.ports(spec)) }]
+                        : []),
                 ],
             },
         },

@@ -143,6 +143,23 @@ export function container(source: PodSource, plan: ContainerPlan): Container {
     };
 }
 
+const borrowed = ({ borrows }: ContainerPlan) =>
+    (borrows?.folders ?? []).map((mountPath, at) => ({ name: `borrowed-${at}`, mountPath }));
+
+/** The init container that copies what a container borrows. The other image may lack a folder. */
+function lender(source: PodSource, plan: ContainerPlan): Container[] {
+    if (!plan.borrows) return [];
+    const { image, folders } = plan.borrows;
+    const copying =
+        'for folder; do [[ ! -d $folder ]] || cp -R "$folder/." "$0$folder" || exit; done';
+    const command = ["bash", "-c", copying, "/quorum/borrowed", ...folders];
+    const volumeMounts = borrowed(plan).map(({ name, mountPath }) => ({
+        name,
+        mountPath: `/quorum/borrowed${mountPath}`,
+    }));
+    return [{ ...container(source, { name: "previous", image, command }), volumeMounts }];
+}
+
 /** The containers of a pod. Kubernetes has sidecars among the init containers. */
 export function containersOf(
     source: PodSource,
@@ -153,9 +170,10 @@ export function containersOf(
         plans
             .filter(({ isSidecar = false }) => isSidecar === areSidecars)
             .map((plan) => completed(container(source, plan)));
+    const initContainers = [...plans.flatMap((plan) => lender(source, plan)), ...those(true)];
     // An empty list would violate a saved plan.
     return {
-        ...(those(true).length > 0 && { initContainers: those(true) }),
+        ...(initContainers.length > 0 && { initContainers }),
         containers: those(false),
     };
 }
@@ -234,6 +252,7 @@ function mounts(source: PodSource, plan: ContainerPlan): VolumeMount[] {
             name: `scratch-${name}`,
             mountPath: typeof directory === "string" ? directory : directory.path,
         })),
+        ...borrowed(plan).map((mount) => ({ ...mount, readOnly: true })),
         ...Object.entries(plan.files ?? {}).map(([mountPath, key]) => ({
             name: "scripts",
             mountPath,
@@ -283,6 +302,7 @@ export function volumes(source: PodSource, plans: readonly ContainerPlan[]): Vol
         ...(plans.some((plan) => plan.api)
             ? [{ name: "api", projected: { sources: API_SOURCES } }]
             : []),
+        ...plans.flatMap(borrowed).map(({ name }) => ({ name, emptyDir: {} })),
         ...[...scratch].map(([name, sizeLimit]) => ({
             name: `scratch-${name}`,
             emptyDir: { medium: "Memory", sizeLimit },
@@ -336,7 +356,7 @@ export function inZones(
     };
 }
 
-/** A time limit in seconds that includes the download of images. Spilo alone takes 17 minutes at 5 Mbit/s. */
+/** A time limit in seconds that includes the download of images. One of 600 MB takes 16 minutes at 5 Mbit/s. */
 export const withPulls = (
     { membershipTimeout }: { readonly membershipTimeout: number },
     seconds: number,

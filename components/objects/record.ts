@@ -28,7 +28,7 @@ export interface Newest
             | "users"
             | "userPasswords"
         >,
-        Partial<Pick<ClusterRecord, "zones" | "spread" | "wantedMajor">> {
+        Partial<Pick<ClusterRecord, "zones" | "spread" | "wantedMajor" | "previous">> {
     /** `undefined` if the certificates contain no name or address outside of Kubernetes. */
     readonly outside: pulumi.Output<string | undefined>;
 }

@@ -3,6 +3,7 @@
 import type { CompleteSpec, PodSpec } from "../specification/spec";
 import { type DiskSizes, diskSizesOf, type FoundDisks } from "./disks";
 import { memberDomain, objectNames, serviceAddress } from "./names";
+import { type FoundRelease, type Previous, previousOf } from "./previous";
 import { homeOf, type Member, type Plan } from "./topology";
 
 /**
@@ -12,6 +13,8 @@ import { homeOf, type Member, type Plan } from "./topology";
 export interface PodFacts extends Pick<Plan, "seeds" | "pinned"> {
     readonly spec: PodSpec;
     readonly image: string;
+    /** Only during and after a major upgrade. */
+    readonly previous: Previous | undefined;
     /** Domain of the members' names, which are `<member>.<memberDomain>`. */
     readonly memberDomain: string;
     /** Stable DNS name of a member. */
@@ -33,13 +36,18 @@ export interface JobFacts extends PodFacts, Plan {
 }
 
 /** Derives the facts from a specification, its plan, and the disks that exist. */
-export function factsOf(spec: CompleteSpec, plan: Plan, found?: FoundDisks): JobFacts {
+export function factsOf(
+    spec: CompleteSpec,
+    plan: Plan,
+    found?: FoundDisks & FoundRelease,
+): JobFacts {
     const home = homeOf(spec);
     const domain = memberDomain(spec);
     return {
         ...plan,
         spec,
         image: spec.image,
+        previous: previousOf(spec, found),
         memberDomain: domain,
         address: (member) => `${member.name}.${domain}`,
         isRemote: ({ zone }) => home !== undefined && zone !== home,

@@ -26,7 +26,15 @@ interface Endpoint {
 interface Parts {
     readonly configmaps: { readonly data?: Data };
     readonly secrets: { readonly data?: Data };
-    readonly pods: { readonly spec: { readonly nodeName?: string } };
+    readonly pods: {
+        readonly spec: {
+            readonly nodeName?: string;
+            readonly containers?: readonly {
+                readonly ports?: readonly { readonly name?: string }[];
+            }[];
+        };
+        readonly status?: { readonly podIP?: string };
+    };
     readonly persistentvolumeclaims: {
         readonly spec: { readonly resources: { readonly requests: { readonly storage: string } } };
         readonly status?: { readonly capacity?: { readonly storage?: string } };

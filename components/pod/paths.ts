@@ -21,7 +21,7 @@ export const PATHS = {
     remotes: "/quorum/remotes",
     /** Only in the job and the exporter of the add-on Kine. */
     kinePassword: "/quorum/kine-password",
-    /** The token of the service account, where every Kubernetes client looks for it. Patroni looks nowhere else. */
+    /** The token of the service account, where every Kubernetes client looks for it.  */
     api: "/var/run/secrets/kubernetes.io/serviceaccount",
 } as const;
 

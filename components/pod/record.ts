@@ -2,6 +2,7 @@
 // The API server orders all writes to it (optimistic locking by resourceVersion), so only one of two concurrent writers succeeds.
 
 import { isDeepStrictEqual } from "node:util";
+import type { Previous } from "../plan/previous";
 import { Formats } from "./formats";
 import type { Kubernetes, KubernetesObject } from "./kubernetes";
 import type { Disk, Epoch } from "./stamp";
@@ -84,6 +85,8 @@ export interface MajorUpgrade {
     readonly ready: readonly string[];
     /** Member -> a number that it raises while it takes part. */
     readonly beats: Readonly<Partial<Record<string, number>>>;
+    /** The term in which the new data begins. */
+    readonly term?: number;
     /** Where the old version's log ends. */
     readonly checkpoint?: string;
     /** The owners whose code may run as the superuser. Default: none. */
@@ -112,6 +115,8 @@ const PLANNED = {
     outside: text("outside"),
     /** The major version that the newest update asks for, where members' pods do not depend on it. */
     wantedMajor: text("wanted-major"),
+    /** The release from which the newest update takes the programs of the previous major version. */
+    previous: json<Previous>("previous"),
     /** The hash of the pods that the newest update wants. */
     pods: text("pods"),
     /** The member that the newest update restarts first. */
@@ -178,18 +183,26 @@ const OF_ENGINES = {
     switchover: text("switchover"),
     /** Asynchronous MySQL: the primary that hands over by itself, until its clients have moved. */
     handover: text("handover"),
-    /** PostgreSQL: hash and names of the settings that its members took from quorum:settings. */
+    /** PostgreSQL: who leads, and who has the acknowledged writes (engines/postgresql/pod/leadership). */
+    leadership: json<object>("leadership"),
+    /** PostgreSQL: the value of quorum:durability. Empty in a cluster that Patroni runs. */
+    durability: text("durability"),
+    /** PostgreSQL: the member to which the primary is to hand over. */
+    successor: text("successor"),
+    /** PostgreSQL: member -> the address of its pod. So a failover needs no DNS. */
+    addresses: entries("addresses"),
+    /** PostgreSQL: the servers' settings that an update can change without new pods. */
+    parameters: table<string>("parameters"),
+    /** PostgreSQL: the hash of those settings, once they are in force. */
     settings: text("settings"),
-    /** PostgreSQL: member -> how far its data goes, while no member leads. */
-    positions: entries("positions"),
-    /** PostgreSQL: the member with the newest data, until it leads. */
-    elected: text("elected"),
-    /** PostgreSQL: each of the leader's newest timelines -> where it began. */
-    timelines: entries("timelines"),
+    /** PostgreSQL: the member whose server is to restart for a setting. */
+    restart: text("restart"),
+    /** PostgreSQL: whether members keep their WAL for the add-on backup. */
+    isArchived: flag("archived"),
+    /** PostgreSQL: the slots of quorum:logicalDecoding that were created. */
+    slots: list("slots"),
     /** PostgreSQL: members that are about to leave, and must confirm no more writes. */
     draining: list("draining"),
-    /** PostgreSQL: the member that could not follow the leader and is copied again. */
-    copying: text("copying"),
     /** PostgreSQL: the major version of the data. */
     major: text("major"),
     upgrade: json<MajorUpgrade>("upgrade"),

@@ -137,8 +137,11 @@ export class Runner {
         return {
             read,
             hasEnded,
+            // Writes wait for some short commands.
             end: async (seconds = Infinity) =>
-                (await waitFor({ seconds, every: 0.05 }, hasEnded)) && Number(read("exit")),
+                ((await waitFor({ seconds: 0.5, every: 0.005 }, hasEnded)) ??
+                    (await waitFor({ seconds, every: 0.05 }, hasEnded))) &&
+                Number(read("exit")),
             failure: (name: string) => {
                 const said = read("err").trim() || read("out").trim();
                 const lines = said.split("\n");

@@ -70,7 +70,7 @@ export function writeShared(path: string, content: string | Buffer): void {
 }
 
 /** Replaces a file, and returns when that is on the disk. After a power cut the file has its old or its new content. */
-export function storeShared(path: string, text: string): void {
+export function storeShared(path: string, text: string | Buffer): void {
     closing(openShared(`${path}.new`, O_WRONLY | O_CREAT), (file) => {
         fs.ftruncateSync(file);
         fs.writeFileSync(file, text);

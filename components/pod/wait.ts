@@ -51,3 +51,9 @@ export function within<T>(seconds: number, work: Promise<T>): Promise<T> {
         void work.then(resolve, reject).finally(() => clearTimeout(timer));
     });
 }
+
+/** Returns a function that runs each piece of work when the previous one has ended. */
+export function serially(): <T>(work: () => Promise<T>) => Promise<T> {
+    let last: Promise<unknown> = Promise.resolve();
+    return (work) => (last = last.then(work, work));
+}

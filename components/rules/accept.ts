@@ -426,7 +426,7 @@ function choiceProblems(spec: CompleteSpec, { title, choices }: Engine): Problem
     if (spec.durability === "quorum" && spec.replicas < 2) {
         refuse(
             "durability",
-            "a write cannot wait for a second member, because there is only one: use async, or more replicas",
+            "a write cannot wait for a second member, because there is only one: remove the key, or use more replicas",
         );
     }
     for (const [name, value] of Object.entries(spec.settings ?? {})) {

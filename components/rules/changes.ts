@@ -5,7 +5,7 @@ import { allowedBy, allowance, allowanceFor, type Override } from "../specificat
 import { repositoryOf } from "../specification/image";
 import { parseQuantity } from "../specification/quantity";
 import { compareSeries, majorOf } from "../specification/series";
-import { durabilityOf, replicationOf, SPEC_KEYS } from "../specification/spec";
+import { type Durability, durabilityOf, replicationOf, SPEC_KEYS } from "../specification/spec";
 import { ANY_ZONE, homeOf, MAIN_ROLE, planOf, type Role } from "../plan/topology";
 import { engineOf } from "../engines";
 import type { Engine } from "../engines/engine";
@@ -64,6 +64,7 @@ export function findChanges(
         ...ofAll,
         ...ofKeys,
         failoverRule,
+        stopOfAllRule,
         newDisksRule,
         combinationRule,
         recentBaseRule,
@@ -459,22 +460,26 @@ const durabilityRule: Rule = (old, wanted, { isSet }) => {
         return [];
     }
     const change = { path: "durability", old: before, new: after };
-    if (after === "async" && !isSet("durability")) {
+    if (before === "quorum" && !isSet("durability")) {
         const reason =
-            `the configuration names none, and the default for ${wanted.replicas} members is async: the loss of one machine could ` +
-            "then lose acknowledged writes. Choose one: pulumi config set quorum:durability quorum, or async.";
+            `the configuration names none, and the default for ${wanted.replicas} members is ${after}: a write may ` +
+            `then be on one machine only. Choose one: pulumi config set quorum:durability quorum, or ${after}.`;
         return [{ ...change, severity: "refused", reason }];
     }
-    return [
-        {
+    return found(
+        wanted.replicas > 1 && {
             ...change,
             severity: "announced",
-            reason:
-                after === "async"
-                    ? "writes are acknowledged by the primary alone from now on: if it is lost, the last of them can be lost too."
-                    : "writes are acknowledged by a majority of the members from now on: each waits for a replica.",
+            reason: DURABILITY_TEXTS[after],
         },
-    ];
+    );
+};
+
+const DURABILITY_TEXTS: Readonly<Record<Durability, string>> = {
+    quorum: "writes are acknowledged by a majority of the members from now on: each waits for a replica.",
+    preferred:
+        "writes wait for a replica from now on, unless the replicas are away. A failover by itself loses none.",
+    async: "writes are acknowledged by the primary alone from now on: if it is lost, the last of them can be lost too.",
 };
 
 const replicationRule: Rule = (old, wanted, { isSet }) => {
@@ -774,6 +779,21 @@ export const RULES: RulesOf<Key> = {
     rehearsalQueries: ["applies to the next rehearsal"],
     adopt: ["no effect on a running cluster", adoptRule],
     allowChanges: ["reports which entries were used, and which were not needed", allowChangesRule],
+};
+
+/** The first election afterwards needs all present members, so none may leave in this update. */
+const stopOfAllRule: Rule = (old, wanted, { running }) => {
+    const reason = running?.record && wanted.definition.stopOfAll?.(running.record);
+    const change = { path: "", old: undefined, new: undefined };
+    if (!reason) return [];
+    return found(
+        { ...change, severity: "announced", reason, restarts: true },
+        (!sameMembers(old, wanted) || old.version !== wanted.version) && {
+            ...change,
+            severity: "refused",
+            reason: "all members stop together in this update. Change the members and the version in an update of their own, afterwards.",
+        },
+    );
 };
 
 /** Restarts without a changed key: another release of Quorum can have other scripts, shares of memory or pods. */

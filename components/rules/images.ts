@@ -85,10 +85,5 @@ export function doubtOf(engine: Engine, image: string, version?: string): string
               `${wanted}${version === undefined ? " unless it is set" : ""}: make the two agree. To accept it anyway: ${entry}.`;
 }
 
-/** Whether an image has the name of the vendor's image. Repositories of Spilo also contain a version, which is ignored. */
-const isVendorsOf = (engine: Engine, image: string): boolean => {
-    const [own, given] = [engine.image(engine.defaultVersion), image].map((reference) =>
-        repositoryOf(reference).replace(/-\d+$/, ""),
-    );
-    return own === given;
-};
+const isVendorsOf = (engine: Engine, image: string): boolean =>
+    repositoryOf(engine.image(engine.defaultVersion)) === repositoryOf(image);

@@ -2,7 +2,10 @@
 // other defaults, they apply to new clusters only.
 
 import { isDeepStrictEqual } from "util";
-import type { ClusterSpecInput } from "../specification/spec";
+import { repositoryOf } from "../specification/image";
+import { majorOf } from "../specification/series";
+import type { ClusterSpecInput, EngineName } from "../specification/spec";
+import { engineOf } from "../engines";
 import type { Running } from "../running/running";
 
 type Values = Readonly<Record<string, unknown>>;
@@ -49,9 +52,16 @@ export function withOriginalDefaults(
         ...(addons.includes("monitoring") && { monitoring }),
         ...(addons.includes("pooler") && { pooler }),
         // Version and image belong together: if one changes, the old value of the other is not kept.
-        ...(same("version") && { image }),
+        ...((same("version") || hasVersion(specification, wanted["version"])) && { image }),
         ...(same("image") && { version }),
     }) as ClusterSpecInput;
+}
+
+/** Whether the cluster's image is one of those with several major versions, and has this one. */
+function hasVersion({ engine, image }: Values, version: unknown): boolean {
+    if (typeof image !== "string" || typeof version !== "string") return false;
+    const newest = engineOf(engine as EngineName).versionOfRepository?.(repositoryOf(image));
+    return newest !== undefined && majorOf(version) <= majorOf(newest);
 }
 
 function fill(

@@ -168,12 +168,17 @@ export const announced =
     };
 
 /** Describes the restart of the members, as a sentence without its full stop. */
-export const restartText = ({ plan, definition }: Side, { kind }: Circumstances): string =>
+export const restartText = (
+    { plan, definition }: Side,
+    { kind, running }: Circumstances,
+): string =>
     kind === "kept"
         ? "the members start on that data"
-        : plan.members.length === 1
-          ? "the member is restarted, and the database is not available meanwhile"
-          : `members are restarted one after the other${definition.leaderless ? "" : `, ${plan.primary.name} last`}`;
+        : running?.record && definition.stopOfAll?.(running.record)
+          ? "the members are restarted together"
+          : plan.members.length === 1
+            ? "the member is restarted, and the database is not available meanwhile"
+            : `members are restarted one after the other${definition.leaderless ? "" : `, ${plan.primary.name} last`}`;
 
 /** A rule for changes that restart the members. */
 export const restarting =

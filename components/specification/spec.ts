@@ -42,8 +42,8 @@ export type EngineName = (typeof ENGINE_NAMES)[number];
 const REPLICATIONS = ["group", "async"] as const;
 export type Replication = (typeof REPLICATIONS)[number];
 
-/** When a write is acknowledged: once it is on the disks of a majority of the members, or on the primary's disk. */
-const DURABILITIES = ["quorum", "async"] as const;
+/** When a write is acknowledged: once a majority of the members has it, once it has it unless the replicas are away, or at once. */
+const DURABILITIES = ["quorum", "preferred", "async"] as const;
 export type Durability = (typeof DURABILITIES)[number];
 
 /** Whether members may share a node. */
@@ -361,10 +361,11 @@ export const specSchema = z.strictObject({
     replication: z.enum(REPLICATIONS).optional(),
     /**
      * When a write is acknowledged, for engines with a choice. `quorum`: once a majority of the members has it on disk, so that
-     * the loss of any one machine loses no write. PostgreSQL goes on with two members if the others are away. `async`: once
-     * the primary has it; if the primary is lost, writes that the replicas had not received yet are lost too.
+     * the loss of any one machine loses no write. `preferred`: the same, but a primary without replicas goes on alone after 4 s, and no
+     * replica replaces it by itself until one has caught up. `async`: once the primary has it; if the primary is lost, writes
+     * that the replicas had not received yet are lost too.
      *
-     * @default `quorum` for three or more members, otherwise `async`
+     * @default `quorum` for three or more members, otherwise `preferred`
      */
     durability: z.enum(DURABILITIES).optional(),
     /**
@@ -534,7 +535,7 @@ export function replicationOf(spec: Pick<ClusterSpec, "replication">): Replicati
 
 /** The durability of a specification, or its default. */
 export function durabilityOf(spec: Pick<ClusterSpec, "durability" | "replicas">): Durability {
-    return spec.durability ?? (spec.replicas >= QUORUM_REPLICAS ? "quorum" : "async");
+    return spec.durability ?? (spec.replicas >= QUORUM_REPLICAS ? "quorum" : "preferred");
 }
 
 /** Adds the defaults that follow from other keys. */

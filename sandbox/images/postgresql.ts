@@ -1,5 +1,5 @@
-// The image of PostgreSQL 18 from Debian, with Spilo's release of Patroni from PyPI. Like Spilo, it also has PostgreSQL 17, where
-// micromamba can install that. Only 17 has the extension vector, so that a test can see an upgrade refused.
+// The image of PostgreSQL 18 from Debian. It also has PostgreSQL 17, where micromamba can install that. Only 17 has the extension vector,
+// so that a test can see an upgrade refused. Patroni is for the benchmarks, and for the clusters of earlier releases.
 
 import { hasMicromamba, installCommand } from "../conda.js";
 import { DATABASE_USER_ID, databaseRoot } from "./debian.js";
@@ -7,6 +7,8 @@ import { withRebuild, type ImageRecipe } from "./recipe.js";
 import { asEnv, vendorFacts, withBash, withoutLacking } from "./vendor.js";
 
 const VENDOR = vendorFacts("postgresql");
+/** That of Spilo, the default image of the earlier releases. */
+const PATRONI = "4.1.0";
 const PYTHON = '"$1"/usr/lib/python3/dist-packages';
 const OLDER = "/usr/lib/postgresql/17";
 const WITH_OLDER = [
@@ -20,7 +22,7 @@ export const postgresql: ImageRecipe = {
         withRebuild(`localhost/postgresql:${major}`, {
             User: `${DATABASE_USER_ID}:${DATABASE_USER_ID}`,
             Env: asEnv(VENDOR.environment),
-            Cmd: ["patroni"],
+            Cmd: ["postgres"],
         }),
     ),
     root: databaseRoot({
@@ -38,7 +40,7 @@ export const postgresql: ImageRecipe = {
             ...(hasMicromamba() ? WITH_OLDER : []),
             'chroot "$1" localedef --inputfile=en_US --charmap=UTF-8 en_US.UTF-8',
             // Debian's package brings the dependencies and the commands.
-            `pip3 install --quiet --no-deps --no-compile --target "$1"/tmp/pip patroni==${VENDOR.versions.patroni!}`,
+            `pip3 install --quiet --no-deps --no-compile --target "$1"/tmp/pip patroni==${PATRONI}`,
             `rm -r ${PYTHON}/patroni`,
             `mv "$1"/tmp/pip/patroni ${PYTHON}`,
             'chroot "$1" /usr/bin/python3 -m compileall -q /usr/lib/python3/dist-packages/patroni',

@@ -16,7 +16,7 @@ export interface VendorFacts {
     /** Without the variables that only the image's own build and scripts read. */
     readonly environment: Readonly<Record<string, string>> & { readonly PATH: string };
     /** Of bash only where Quorum runs scripts. */
-    readonly versions: { readonly bash?: string; readonly patroni?: string };
+    readonly versions: { readonly bash?: string };
     /** Programs that Quorum needs. */
     readonly programs: readonly string[];
     /** Programs that Debian has, and the image does not. */

@@ -208,11 +208,10 @@ test("the policy applies to the cluster's members and jobs, in its namespace", a
     `);
 });
 
-test("PostgreSQL's policy also covers what Patroni needs", async () => {
+test("PostgreSQL's policy covers each right to change something", async () => {
     const [policy] = await policies("postgresql", { ...NOTHING, takesPolicies: true });
-    const { matchConstraints, validations } = policy!.spec as {
+    const { matchConstraints } = policy!.spec as {
         matchConstraints: { resourceRules: { resources: string[]; operations: string[] }[] };
-        validations: { expression: string; message: string }[];
     };
     const asked = matchConstraints.resourceRules.map(
         ({ resources, operations }) => `${operations.join()} ${resources.join()}`,
@@ -220,23 +219,9 @@ test("PostgreSQL's policy also covers what Patroni needs", async () => {
     expect(asked).toEqual([
         "UPDATE endpointslices",
         "UPDATE configmaps",
-        "CREATE configmaps",
-        "UPDATE pods",
         "UPDATE persistentvolumeclaims",
         "DELETE pods",
         "DELETE statefulsets",
         "DELETE persistentvolumeclaims",
     ]);
-    expect(validations.slice(3, 5)).toMatchInlineSnapshot(`
-      [
-        {
-          "expression": "request.resource.resource != "configmaps" || request.operation != "CREATE" || (object.metadata.name in ["orders-config","orders-failover","orders-leader","orders-sync"])",
-          "message": "a member may create only Patroni's ConfigMaps",
-        },
-        {
-          "expression": "request.resource.resource != "pods" || request.operation != "UPDATE" || (object.spec == oldObject.spec && [oldObject, object].all(each, each.metadata.?labels.orValue({}).all(key, key in ["role"] || object.metadata.?labels[?key] == oldObject.metadata.?labels[?key])) && [oldObject, object].all(each, each.metadata.?annotations.orValue({}).all(key, key in ["status"] || object.metadata.?annotations[?key] == oldObject.metadata.?annotations[?key])) && object.metadata.?ownerReferences == oldObject.metadata.?ownerReferences && object.metadata.?finalizers == oldObject.metadata.?finalizers)",
-          "message": "a member may change only the label role and the annotation status of its pod",
-        },
-      ]
-    `);
 });

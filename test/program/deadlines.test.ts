@@ -13,7 +13,7 @@ test("every Job and Deployment has time to pull the largest image at 5 Mbit/s", 
     };
     const { resources } = await runProgram({ config, preview: true });
     const workloads = resources.filter(({ type }) => /:(Job|Deployment)$/.test(type));
-    const needed = (vendorFacts("postgresql").megabytes! * 8) / 5;
+    const needed = (vendorFacts("yugabytedb").megabytes! * 8) / 5;
     const short = workloads.filter(
         ({ inputs }) =>
             Number(

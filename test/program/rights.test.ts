@@ -289,43 +289,17 @@ describe("a member's claim", () => {
     });
 });
 
-describe("PostgreSQL's members", () => {
-    const pod = (body: TreeObject): ApiRequest => ({
-        ...patch("Pod", "orders", "orders-a-0-0", body),
-        contentType: "application/strategic-merge-patch+json",
-    });
-
-    test("write their state to their own pod only", async () => {
-        for (const role of ["primary", "replica", null]) {
-            const metadata = { labels: { role }, annotations: { status: `{"role":"${role}"}` } };
-            expect(await answerTo("orders", "orders-a-0", pod({ metadata }))).toBe("");
-        }
-        expect(await answerTo("orders", "orders-b-0", pod({}))).toMatch(/cannot patch resource/);
-    });
-
-    test.each<[string, TreeObject]>([
-        ["another image", { spec: { containers: [{ name: "postgresql", image: "x" }] } }],
-        ["another Service", { metadata: { labels: { "app.kubernetes.io/component": "kine" } } }],
-        ["another label", { metadata: { labels: { app: "shop" } } }],
-        ["no label", { metadata: { labels: { "quorum.dev/role": null } } }],
-        ["another annotation", { metadata: { annotations: { x: "y" } } }],
-    ])("cannot give it %s", async (_, body) => {
-        const message =
-            "a member may change only the label role and the annotation status of its pod";
-        expect(await answerTo("orders", "orders-a-0", pod(body))).toBe(message);
-    });
-
-    test("can create only Patroni's ConfigMaps", async () => {
-        const makes = (name: string): Promise<string> =>
-            answerTo("orders", "orders-a-0", {
-                method: "POST",
-                path: "/api/v1/namespaces/orders/configmaps",
-                contentType: "application/json",
-                body: { metadata: { name } },
-            });
-        expect(await makes("orders-leader")).toBe("");
-        expect(await makes("shop")).toBe("a member may create only Patroni's ConfigMaps");
-    });
+test("PostgreSQL's members can neither change their pods nor create ConfigMaps", async () => {
+    expect(
+        await answerTo("orders", "orders-a-0", patch("Pod", "orders", "orders-a-0-0", {})),
+    ).toMatch(/cannot patch resource/);
+    const creation = {
+        method: "POST",
+        path: "/api/v1/namespaces/orders/configmaps",
+        contentType: "application/json",
+        body: { metadata: { name: "orders-leader" } },
+    } as const;
+    expect(await answerTo("orders", "orders-a-0", creation)).toMatch(/cannot create resource/);
 });
 
 test("the membership job can delete only the pods, claims and StatefulSets of members", async () => {

@@ -86,12 +86,9 @@ const adoption = (round: number): Step => ({
 
 const powerCuts = (round: number): Step => ({
     title: `all members lose power one after another (seed ${SEED}, round ${round})`,
-    run: async ({ name, namespace, subject }) => {
+    run: async ({ namespace, subject }) => {
         const random = new Random(SEED * 1000 + round);
         await apart(random, ["a", "b", "c"], zoneDown);
-        for (const each of subject.forgets ?? []) {
-            await namespace.kubectl("delete", "configmap", `${name}-${each}`, "--ignore-not-found");
-        }
         const began = Date.now();
         await apart(random, ["a", "b", "c"], zoneUp);
         await eventually("all members to start again", 300, async () => {

@@ -23,7 +23,7 @@ const leaderLostLast: Step<FaultSubject> = {
         const { namespace, place } = cluster;
         const [leader, replicas] = [await cluster.leader(), await cluster.followers()];
         for (const each of replicas) await place.power!.off(namespace, each);
-        // Two rounds of Patroni's loop.
+        // Long enough for the leader to notice.
         await sleep(6000);
         await namespace.loseDisk(leader);
         for (const each of replicas) await place.power!.on(namespace, each);

@@ -92,15 +92,15 @@ async function leftOf(project: string, kind: (typeof KINDS)[number]): Promise<Re
     });
 }
 
-/** The vendors' images of two consecutive patch releases. Spilo's tags count its own releases, which contain PostgreSQL and Patroni. */
+/** The vendors' images of two consecutive patch releases.  */
 const SUBJECTS: Readonly<Record<CloudEngine, Subject>> = {
     postgresql: {
         ...postgresql,
         cluster: NAME,
-        image: "ghcr.io/zalando/spilo-18:4.1-p1",
+        image: "postgres:18.6-trixie",
         upgrade: {
-            image: "ghcr.io/zalando/spilo-18:4.1-p2",
-            config: { image: "ghcr.io/zalando/spilo-18:4.1-p2" },
+            image: "postgres:18.7-trixie",
+            config: { image: "postgres:18.7-trixie" },
         },
         config: { version: "18", resources: { cpu: "500m", memory: "2Gi" } },
         scale: { out: 5, again: 4 },

@@ -28,7 +28,7 @@ export const rehearsal: RehearsalPart = {
     },
     handsBack: false,
     // Every restart ends connections and refuses new ones. A new primary is read-only at first, and gets its slots later.
-    // Patroni's own lines have only one space after the colon.
+
     loggedError:
-        /\b(ERROR|FATAL|PANIC): {2}(?!the database system is|terminating \w+( process)? due to administrator|could not (connect to the primary|receive data from WAL|send end-of-streaming)|streaming replication receiver|cannot execute INSERT in a read-only|.*replication slot "\w+_0" does not exist).*/,
+        /\b(ERROR|FATAL|PANIC): {2}(?!the database system is|terminating \w+( process)? due to administrator|could not (connect to the primary|receive data from WAL|send end-of-streaming)|streaming replication receiver|cannot execute INSERT in a read-only|.*replication slot "quorum_\w+" does not exist).*/,
 };

@@ -60,6 +60,5 @@ export async function tendStamp(member: Member, observer: Pick<Observer, "view">
     const flaw = server && !member.awaitsStart && member.stamp.flawIn(record);
     if (!flaw || exclusion(record, name) !== undefined) return;
     member.log(`${name} ${REASONS[flaw]}: its server is stopped`);
-    // The server, or its supervisor, is the first process of its container.
-    await (await pod.tools()).run(["bash", "-c", "kill -TERM 1"], { seconds: 10 });
+    await member.endContainer();
 }

@@ -17,7 +17,7 @@ import { DiskGrowth, GROWTH_SECONDS } from "./growth";
 import { answerHooks } from "./hooks";
 import { LOGIN_SECONDS, Logins, type LoginVerbs } from "./logins";
 import { every } from "./loops";
-import { Member } from "./member";
+import { COMMAND, Member } from "./member";
 import { collector } from "./metrics";
 import { Observer } from "./observer";
 import { Obstacles, SEARCH_SECONDS } from "./obstacles";
@@ -69,7 +69,7 @@ async function run(member: Member, verbs: AgentVerbs, loginVerbs?: LoginVerbs): 
         start: async () => {
             const command = await awaitStart(member, verbs);
             if (!command) return false;
-            writeShared(`${pod.paths.run}/command`, command.map((word) => `${word}\0`).join(""));
+            writeShared(`${pod.paths.run}/${COMMAND}`, command.map((word) => `${word}\0`).join(""));
             return true;
         },
         stop: () => within(plan.graceSeconds - SHUTDOWN_SECONDS, stop(member, verbs)),

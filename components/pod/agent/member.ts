@@ -13,6 +13,9 @@ import { DiskStamp } from "./stamp";
 /** In the folder that the containers share, from the preStop hook until the database's container starts again (scripts/start.sh). */
 const STOPPING = "stopping";
 
+/** In the same folder: the command line that the agent has given to the present container. */
+export const COMMAND = "command";
+
 const WRITE_ATTEMPTS = 5;
 /** In a major upgrade all members write the record. [Seen: on a busy machine, five conflicts in a row ended an attempt.] */
 const CONFLICT_ATTEMPTS = 20;
@@ -46,6 +49,16 @@ export class Member<Own = unknown> {
     /** Whether the database's container has started in this pod. It may have ended since. */
     public get hasContainer(): boolean {
         return this.shared.has(STARTED);
+    }
+
+    /** Whether an agent has let the database start in its present container. */
+    public get isStarted(): boolean {
+        return this.shared.has(COMMAND);
+    }
+
+    /** Ends the database's container. Its first process stops the server, and Kubernetes starts the next container. */
+    public async endContainer(): Promise<void> {
+        await (await this.pod.tools()).run(["bash", "-c", "kill -TERM 1"], { seconds: 10 });
     }
 
     /** Whether the database's container was told to stop. Its server may go on for minutes, until its turn. */

@@ -10,7 +10,8 @@ trap 'exit 0' TERM INT
 
 rm -f requests
 mkfifo requests
-exec 3<>requests
+# Descriptor 4 is the container's log, for a server that outlives its command.
+exec 3<>requests 4>&2
 # By this value the program notices a restart of this container, which has ended all commands.
 date +%s%N >starting && mv starting started
 

@@ -6,8 +6,6 @@ export interface FaultSubject extends Subject {
     readonly leader: NonNullable<Subject["leader"]>;
     /** Name of the database's processes, which the tests freeze. */
     readonly process: string;
-    /** The longest failover that the engine's timers allow, in seconds, if it can outlast a fault. It counts only if the leader has changed. */
-    readonly failoverSeconds?: number;
     /** Whether the database reports that every member has joined. */
     readonly allIn: (namespace: Namespace, members: number) => Promise<boolean>;
 }

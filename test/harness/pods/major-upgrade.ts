@@ -12,7 +12,7 @@ import { postgresql } from "./subjects.js";
 export const OLD = { image: "localhost/postgresql:17", version: "17" };
 export const NEW = { image: "localhost/postgresql:18", version: "18" };
 
-/** As with Spilo's image, only the version changes. The entry is needed because the sandbox's tag names 18. */
+/** With an image that has both, only the version changes. The entry is needed because the sandbox's tag names 18. */
 export const OLD_IN_NEW_IMAGE = { ...NEW, version: "17", allowChanges: [`image:${NEW.image}`] };
 
 /** The shop has pg_stat_statements in a schema in which these roles can create functions. */

@@ -141,9 +141,9 @@ export class Stack {
     }
 
     /** Applies a configuration with the program in another folder, such as a checkout of an earlier release. */
-    public async upWith(program: string, config: Config): Promise<Result> {
+    public async upWith(program: string, config: Config, ...options: string[]): Promise<Result> {
         this.configure(config);
-        return this.run(["up", "--yes", "--skip-preview", "--cwd", program]);
+        return this.run(["up", "--yes", "--skip-preview", "--cwd", program, ...options]);
     }
 
     /**

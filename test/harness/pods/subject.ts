@@ -29,16 +29,6 @@ export interface Subject {
     readonly failsOver: boolean;
     /** Numbers of members when the cluster grows from three, and when it grows again after it has shrunk. */
     readonly scale: { readonly out: number; readonly again: number };
-    /**
-     * Waits until the database has recorded that the leader has no followers left. If the leader is lost after that, no other member may
-     * lead before the next update. Left out for engines whose members vote.
-     */
-    readonly leadsAlone?: (namespace: Namespace) => Promise<void>;
     /** Name of the current leader. Left out for engines without a leader, where all members accept writes. */
     readonly leader?: (namespace: Namespace) => Promise<string>;
-    /**
-     * ConfigMaps in which the members store the leader, by their names without the cluster's name. A test deletes them, because they can be
-     * lost together with a control plane.
-     */
-    readonly forgets?: readonly string[];
 }

@@ -5,7 +5,7 @@ import type { FaultSubject } from "./faults.js";
 import { leaderOf } from "./mongodb-client.js";
 import { mongodbClient } from "./mongodb-in-sandbox.js";
 import { mysqlClient, primaryOfRecord } from "./mysql-client.js";
-import { leadsAlone, primaryByLabel } from "./patroni.js";
+
 import { postgresqlClient } from "./postgresql-client.js";
 import { simulatorSqlClient } from "./simulator-client.js";
 import { NO_MICROMAMBA } from "../lacks.js";
@@ -50,7 +50,7 @@ export const mysqlGroup: FaultSubject = {
 };
 
 export const postgresql: FaultSubject = {
-    title: "PostgreSQL, Patroni, quorum commit",
+    title: "PostgreSQL, quorum commit",
     cluster: "pgsql",
     engine: "postgresql",
     container: "postgresql",
@@ -59,12 +59,8 @@ export const postgresql: FaultSubject = {
     client: postgresqlClient,
     failsOver: true,
     scale: { out: 5, again: 4 },
-    leader: primaryByLabel,
-    leadsAlone,
-    forgets: ["config", "leader", "sync", "failover"],
+    leader: primaryOfRecord,
     process: "postgres",
-    // Patroni's lock lasts 20 s. A replica notices its last renewal and its end up to 3 s late each, and needs some seconds to be promoted.
-    failoverSeconds: 30,
     allIn,
 };
 

@@ -1,5 +1,5 @@
 // The pods that back up, restore and migrate, without Kubernetes. The bundled program and runner.sh run in the sandbox's images, against a
-// stand-in for the API server. The cluster's only member is a plain server (servers.ts): there is no Patroni, no agent and no failover.
+// stand-in for the API server. The cluster's only member is a plain server (servers.ts): there is no agent and no failover.
 import { randomInt, randomUUID } from "node:crypto";
 import dns from "node:dns";
 import * as fs from "node:fs";

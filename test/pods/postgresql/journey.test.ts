@@ -23,7 +23,7 @@ journey(postgresql, {
         ...engineSteps.postgresql,
         ...faultSteps.postgresql,
         ...[lostZone, outageOfAll, lostDisk, olderCopy],
-        // From this step on `wal_level` is logical, so the loss of a leader without replicas needs `failover:`.
+
         movingPrimary,
         adopted,
     ],

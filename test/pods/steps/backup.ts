@@ -118,12 +118,12 @@ export const storeAway: Step = {
     },
 };
 
-/** More than the 128 MB of WAL that Patroni keeps without a slot. */
+/** More than the 128 MB of WAL that a server keeps without a slot. */
 const SEGMENTS = 12;
 
 /** The gap stays in the archive, so this step must come after those that expect none. */
 export const lostArchiveSlot: Step = {
-    title: "the archive's slot loses its WAL: the gap is reported, Patroni recreates the slot, and the archive goes on",
+    title: "the archive's slot loses its WAL: the gap is reported, the agents recreate the slot, and the archive goes on",
     isCalm: true,
     run: async (journey) => {
         const [database, leader] = [databaseOf(journey), await journey.leader()];

@@ -86,7 +86,7 @@ export const deletedWhileServerStarts: Step<FaultSubject> = {
     title: "a pod ends within a minute if it is deleted while its server starts",
     run: async (journey) => {
         const member = (await journey.followers())[0]!;
-        await deleteDuringStart(journey, member, `patroni|${journey.subject.process}`, () =>
+        await deleteDuringStart(journey, member, journey.subject.process, () =>
             journey.namespace.deletePod(member),
         );
     },

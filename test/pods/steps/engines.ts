@@ -3,10 +3,10 @@ import type { Step } from "../../harness/pods/journey.js";
 import { fromOutside, staleMember } from "../mongodb/steps.js";
 import { failover, handoverWithXa } from "../mysql/async-steps.js";
 import { missingRow, scheduledEvents } from "../mysql/steps.js";
-import { lostSlot } from "../postgresql/steps.js";
+import { lostSlot, rebuilt } from "../postgresql/steps.js";
 
 export const engineSteps: Record<"postgresql" | "mysqlGroup" | "mysqlAsync" | "mongodb", Step[]> = {
-    postgresql: [lostSlot],
+    postgresql: [lostSlot, rebuilt],
     mysqlGroup: [scheduledEvents, missingRow],
     mysqlAsync: [handoverWithXa, failover],
     mongodb: [fromOutside, staleMember],

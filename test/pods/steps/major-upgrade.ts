@@ -10,7 +10,8 @@ import {
     fillShop,
     findsByIndex,
     inApp,
-    OLD_IN_NEW_IMAGE,
+    NEW,
+    OLD,
     recordIn,
     SHOP_OWNERS,
     shopOn,
@@ -27,7 +28,7 @@ export const ofVersion17 = { ...postgresql, cluster: "major", lack: NO_MICROMAMB
 export const UPGRADED_FEATURES: Features = {
     images: ["backup", "pooler"],
     config: {
-        ...OLD_IN_NEW_IMAGE,
+        ...OLD,
         ...WITH_BACKUP,
         addons: ["backup", "pooler"],
         pooler: { image: imageFor("pooler") },
@@ -35,7 +36,7 @@ export const UPGRADED_FEATURES: Features = {
     },
 };
 
-const NEWER = { version: "18", allowChanges: [...OLD_IN_NEW_IMAGE.allowChanges, SHOP_OWNERS] };
+const NEWER = { ...NEW, allowChanges: [SHOP_OWNERS] };
 
 /** Loads the shop, unless an earlier step has. Resolves to its content. */
 async function shopOf(journey: Journey): Promise<string[]> {
@@ -56,7 +57,7 @@ async function expectShop(database: Database, shop: readonly string[]): Promise<
 }
 
 export const refusedUpgrades: Step = {
-    title: "an extension, a replication origin and a view that 18 cannot have are refused by their names, and no write fails",
+    title: "an extension, a replication origin and a view that 18 cannot have are refused by their names",
     isCalm: true,
     run: async (journey) => {
         const [database, pods] = [databaseOf(journey), await podsOf(journey)];
@@ -76,6 +77,7 @@ export const refusedUpgrades: Step = {
             /REFUSED: .*18 lacks extensions of database app: vector.*lacks libraries: vector.*replication origins: own/,
         );
         expect((await journey.acceptsWrites()).failures).toEqual([]);
+        expect(await podsOf(journey)).toEqual(pods);
         const second = await refusal(
             "CREATE VIEW wal_writes AS SELECT wal_write FROM pg_stat_wal",
             "DROP VIEW wal_writes",
@@ -84,7 +86,9 @@ export const refusedUpgrades: Step = {
             /REFUSED: .*column "wal_write" does not exist.*wal_writes.*still that of 17/,
         );
         expect(await versionOn(database)).toBe("17");
-        expect(await podsOf(journey)).toEqual(pods);
+        // The members have the new image, and run 17 from a copy of the old one's files.
+        const mounts = await journey.inside(await journey.leader(), "cat", "/proc/mounts");
+        expect(mounts).toContain(" /usr/lib/postgresql/17 ");
         // The version can be set back.
         succeeded(await journey.preview({}));
     },

@@ -89,7 +89,6 @@ export const lostDisk: Step = {
         // The disk of the leader is the most dangerous one to lose.
         if (subject.leader) await journey.up({ primary: subject.failsOver ? first : last });
         await outage(journey, [journey.member("a"), last], async () => {
-            await subject.leadsAlone?.(namespace);
             await namespace.loseDisk(first);
             await eventually(`${first} to run again`, 60, async () => {
                 const { containerStatuses = [] } = (await namespace.members()).get(first)!.status;
@@ -103,7 +102,5 @@ export const lostDisk: Step = {
                 await sleep(1000);
             }
         });
-        // The other members have every acknowledged write, so the membership job of this update lets one of them lead.
-        if (subject.leadsAlone) await journey.up({ primary: last });
     },
 };

@@ -1,10 +1,11 @@
 // An update of Quorum itself: a released commit has created a cluster with rows and a backup, and the present code updates it while a
 // client writes. The present code must understand the release's state, record, Secrets, disks and archive.
 import { expect } from "vitest";
+import { type ClusterRecord, recordOf } from "../../../components/pod/record.js";
 import { REPORT_SECONDS } from "../../../components/pod/report.js";
 import { SANDBOX_STORE } from "../../../sandbox/index.js";
 import { allIn, status } from "../../harness/pods/command.js";
-import { journey, type Step } from "../../harness/pods/journey.js";
+import { type Journey, journey, type Step } from "../../harness/pods/journey.js";
 import { eventually, isReady } from "../../harness/pods/kubernetes.js";
 import { checkOut, type Release } from "../../harness/pods/releases.js";
 import { succeeded } from "../../harness/pods/stack.js";
@@ -31,13 +32,61 @@ export const stalled: Step = {
     },
 };
 
+/** The most seconds without writes when PostgreSQL is carried over from Patroni. */
+const LONGEST_CARRY_OVER = 30;
+
+const recordIn = async ({ namespace, name }: Journey) =>
+    recordOf(await namespace.get("endpointslice", `${name}-write`));
+
+/** A step for a cluster of Patroni's. The writes after it show that this or the next update has carried it over. */
+export const killedCarryOver: Step = {
+    title: "an update that is killed at each step of the carry-over loses nothing",
+    run: async (cluster) => {
+        const moments: ((record: ClusterRecord) => unknown)[] = [
+            ({ addresses }) => Object.keys(addresses).length > 0,
+            ({ closing, durability }) => closing || durability,
+            ({ durability }) => durability,
+            ({ leadership }) => leadership,
+        ];
+        for (const hasCome of moments) {
+            if (hasCome(await recordIn(cluster))) continue;
+            await cluster.killed({}, async () => {
+                if (!hasCome(await recordIn(cluster))) return false;
+                await cluster.killJob().catch(() => undefined);
+                return true;
+            });
+        }
+        await cluster.up();
+    },
+};
+
+/** A step for a cluster of Patroni's. */
+export const takenBack = (release: Release): Step => ({
+    title: "the release takes its cluster back after one member has got a new pod",
+    run: async (cluster) => {
+        const { namespace, stack, config } = cluster;
+        const program = await checkOut(release);
+        await cluster.killed({}, async () => {
+            const { closing, addresses } = await recordIn(cluster);
+            if (closing === "" && Object.keys(addresses).length === 0) return false;
+            await cluster.killJob();
+            return true;
+        });
+        expect((await recordIn(cluster)).durability).toBe("");
+        succeeded(await stack.upWith(program, { ...config, ...release.config }, "--refresh"));
+        expect(await namespace.names("pods", "cluster-name")).toHaveLength(3);
+    },
+});
+
 const updated: Step = {
     title: "the present code updates a cluster of a release, and the next update changes nothing",
     run: async (cluster) => {
         const password = await cluster.password();
         await cluster.up();
         const { longestGap } = await cluster.check();
-        if (cluster.subject.failsOver) expect(longestGap).toBeLessThan(LONGEST_HAND_OVER);
+        const longest =
+            cluster.subject.engine === "postgresql" ? LONGEST_CARRY_OVER : LONGEST_HAND_OVER;
+        if (cluster.subject.failsOver) expect(longestGap).toBeLessThan(longest);
         expect(await cluster.password()).toBe(password);
         // An update ends with ready pods. The agents' reports follow some seconds later.
         await eventually("the members' reports", REPORT_SECONDS, () => allIn(cluster.namespace, 3));

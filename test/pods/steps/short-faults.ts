@@ -44,7 +44,7 @@ function shortFault(what: string, faultOf: (pods: Pods, process: string) => Faul
     return {
         title: `writes continue and every member joins again after ${FAULT_SECONDS} s of ${what}`,
         run: async (journey) => {
-            const { process, failoverSeconds = 0 } = journey.subject;
+            const { process } = journey.subject;
             const [leader, [follower]] = [await journey.leader(), await journey.followers()];
             const { begin, end } = faultOf(
                 { leader: await podOf(journey, leader), follower: await podOf(journey, follower!) },
@@ -59,8 +59,7 @@ function shortFault(what: string, faultOf: (pods: Pods, process: string) => Faul
             await journey.acceptsWrites();
             const back = (performance.now() - ended) / 1000;
             await rejoined(journey);
-            const failover = (await journey.leader()) === leader ? 0 : failoverSeconds;
-            expect(back).toBeLessThan(Math.max(BACK_SECONDS, failover - FAULT_SECONDS + 2));
+            expect(back).toBeLessThan(BACK_SECONDS);
         },
     } satisfies Step<FaultSubject>;
 }

@@ -53,12 +53,6 @@ test.each(ENGINES)(
         await archived.startReceiver();
         await archived.until("news", ({ receiver }) => !!(receiver!.lastGap ?? receiver!.failure));
         expect(archived.status.receiver!.lastGap?.reason).toMatch(/not archived yet$/);
-        if (engine === "postgresql") {
-            // A lost slot keeps no WAL any more, and Patroni creates a new one only after it is gone.
-            expect(await archived.member.run("SELECT count(*) FROM pg_replication_slots")).toBe(
-                "0",
-            );
-        }
         await archived.stop();
     },
 );

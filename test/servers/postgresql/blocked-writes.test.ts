@@ -1,8 +1,8 @@
-// Blocked writes on a real PostgreSQL server. There is no Patroni: test/unit/engines/obstacles.test.ts has the changes of its settings.
+// Blocked writes on a real PostgreSQL server.
 import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 import { contextOf } from "../../../components/engines/postgresql/pod/agent/context.js";
 import { obstacles } from "../../../components/engines/postgresql/pod/agent/obstacles.js";
-import { networkOf } from "../../../components/engines/postgresql/pod/network.js";
+import { NETWORK } from "../../../components/engines/postgresql/pod/network.js";
 import { openSession } from "../../../components/engines/postgresql/pod/session.js";
 import { quoteString } from "../../../components/engines/postgresql/pod/sql.js";
 import { postgresql } from "../../../components/engines/postgresql/postgresql.js";
@@ -35,7 +35,7 @@ let server: Server;
 const searchAt = (sockets: () => string, seen: Observation) => (scene: Scene) => {
     const own = { home: scene.folder("home"), sockets: sockets() };
     const member = scene.member(cluster.facts.first.name, own, { disk: "/quorum/data" });
-    return () => obstacles(contextOf(member, networkOf(scene.pod)), seen);
+    return () => obstacles(contextOf(member, NETWORK), seen);
 };
 
 const agent: Agent = {

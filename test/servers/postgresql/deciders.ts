@@ -1,6 +1,6 @@
 // Real PostgreSQL servers, each with an agent that runs the real rounds (fixtures/decider). A stand-in has their record.
 import { once } from "node:events";
-import { readFileSync } from "node:fs";
+
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import path from "node:path";
@@ -12,6 +12,7 @@ import {
     type Leadership,
     NO_LEADERSHIP,
 } from "../../../components/engines/postgresql/pod/leadership/leadership.js";
+import { DEFAULTS, type ServerSettings } from "../../../components/engines/postgresql/pod/plans.js";
 import { openSession } from "../../../components/engines/postgresql/pod/session.js";
 import { postgresql } from "../../../components/engines/postgresql/postgresql.js";
 import { PATHS } from "../../../components/pod/paths.js";
@@ -29,6 +30,7 @@ export interface AgentPlan {
     readonly sockets: string;
     readonly authority: string;
     readonly password: string;
+    readonly settings: ServerSettings;
 }
 
 export interface Served {
@@ -55,19 +57,13 @@ CREATE ROLE quorum LOGIN PASSWORD '${PASSWORD}' IN ROLE pg_monitor; CREATE TABLE
 END
     echo '${JSON.stringify(FIRST_MARKER)}' >${DISK}/pgdata.json`;
 
-const settingsOf = (address: string) => `listen_addresses = '${address}'
-    unix_socket_directories = '${SOCKETS}'
-    hba_file = '${HOME}/hba.conf'
-    ident_file = '/dev/null'
-    ssl = on
-    ssl_cert_file = '${TLS}/node.crt'
-    ssl_key_file = '${TLS}/node.key'
-    shared_buffers = 16MB
-    wal_retrieve_retry_interval = 500ms
-    wal_sender_timeout = 5s
-    max_slot_wal_keep_size = 64MB
-    wal_keep_size = 32MB
-`;
+const settingsOf = (address: string) => ({
+    ...DEFAULTS,
+    ...{ listen_addresses: address, unix_socket_directories: SOCKETS, shared_buffers: "16MB" },
+    ...{ ssl: "on", ssl_cert_file: `${TLS}/node.crt`, ssl_key_file: `${TLS}/node.key` },
+    ...{ wal_retrieve_retry_interval: "200ms", wal_sender_timeout: "5s" },
+    ...{ max_slot_wal_keep_size: "64MB", wal_keep_size: "32MB" },
+});
 
 /** A member's disk, and its two containers. */
 export class Machine {
@@ -100,7 +96,6 @@ export class Machine {
     public async start(): Promise<void> {
         const { bench, local, url } = this.cluster;
         const home = bench.newFolder({
-            "settings.conf": settingsOf(this.address),
             "hba.conf":
                 "local all,replication all trust\nhostssl all,replication all all scram-sha-256\n",
             pgpass: `*:*:*:*:${PASSWORD}\n`,
@@ -113,7 +108,11 @@ export class Machine {
         };
         const plan: AgentPlan = {
             ...{ name: this.name, record: await url, home: HOME, disk: DISK, sockets: SOCKETS },
-            ...{ authority: bench.authorityText, password: PASSWORD },
+            ...{
+                authority: bench.authorityText,
+                password: PASSWORD,
+                settings: settingsOf(this.address),
+            },
         };
         const program = bench.bundle("decider", path.join(import.meta.dirname, "fixtures/decider"));
         const driver = { [PATHS.driver]: bench.bundle("pg", "pg") };
@@ -154,7 +153,7 @@ export class Machine {
     }
 
     public get serverLog(): string {
-        return readFileSync(`${this.disk}/server.log`, { encoding: "utf8", flag: "a+" });
+        return this.containers[0]?.output() ?? "";
     }
 }
 

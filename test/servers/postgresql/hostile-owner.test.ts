@@ -1,16 +1,16 @@
 // The owner of the application's database attacks the jobs, the status and the add-ons of PostgreSQL. The programs, the server and
-// PgBouncer are real. Patroni is not: a stand-in says that the only member leads. The probes ask only Patroni, and run no SQL of Quorum.
+// PgBouncer are real.
 import { once } from "node:events";
 import { readFileSync } from "node:fs";
-import { createServer } from "node:https";
+
 import pg from "pg";
 import { afterAll, afterEach, beforeAll, expect, onTestFailed, test } from "vitest";
 import { poolerConfiguration, usersContainer } from "../../../components/addons/pooler.js";
 import type { Runner } from "../../../components/pod/runner.js";
-import { adminCreation } from "../../../components/engines/postgresql/pod/accounts.js";
+import { accountsCreation } from "../../../components/engines/postgresql/pod/accounts.js";
 import { agentVerbs } from "../../../components/engines/postgresql/pod/agent/verbs.js";
 import { UNTAKEN } from "../../../components/engines/postgresql/pod/jobs/settings.js";
-import { networkOf } from "../../../components/engines/postgresql/pod/network.js";
+import { NETWORK } from "../../../components/engines/postgresql/pod/network.js";
 import { Pooler } from "../../../components/engines/postgresql/pod/pooler.js";
 import { openSession } from "../../../components/engines/postgresql/pod/session.js";
 import { psql } from "../../../components/engines/postgresql/pod/sql.js";
@@ -28,11 +28,6 @@ const bench = new Bench();
 const cluster = new LocalCluster(bench, postgresql, { addons: ["pooler"] });
 const scripts = new Scripts(cluster);
 const MEMBER = scripts.facts.first.name;
-const read = (name: string) => readFileSync(`${cluster.certificates}/${name}`);
-const patroni = createServer({ key: read("node.key"), cert: read("node.crt") }, (_, response) => {
-    const state = { state: "running", role: "primary", timeline: 1, xlog: { location: 1 } };
-    response.end(JSON.stringify({ ...state, patroni: { name: `${MEMBER}-0` } }));
-});
 let server: Server;
 
 /** Runs statements one by one with an account's own login. Resolves to the values of the last one. */
@@ -97,13 +92,12 @@ async function byBothWays(...statements: string[]): Promise<string[]> {
 function status() {
     const scene = new Scene();
     const own = { home: scene.folder("home"), sockets: server.sockets };
-    return agentVerbs(scene.member(MEMBER, own), networkOf(scene.pod)).observe();
+    return agentVerbs(scene.member(MEMBER, own), NETWORK).observe();
 }
 
 beforeAll(async () => {
-    await once(patroni.listen(8008, cluster.address), "listening");
     server = await Server.member(cluster);
-    await server.run(adminCreation(cluster.password("admin")).join(";"));
+    await server.run(accountsCreation((account) => cluster.password(account)).join(";"));
     await as(
         { ...QUORUM, database: "postgres" },
         "SET createrole_self_grant = 'set, inherit'",
@@ -116,10 +110,7 @@ afterEach(() =>
     server.run(`ALTER DATABASE app RESET ALL; ALTER DATABASE app CONNECTION LIMIT -1; ALTER ROLE app NOCREATEROLE NOCREATEDB;
         GRANT CONNECT ON DATABASE app TO PUBLIC, app`),
 );
-afterAll(async () => {
-    patroni.close();
-    await bench.close();
-});
+afterAll(() => bench.close());
 
 test("a database that the owner has created with Kine's name gets none of Kine's data", async () => {
     await server.run("ALTER ROLE app CREATEDB");
@@ -324,7 +315,7 @@ test("the pooler gives the owner its database, and neither its console nor anoth
         scene.api.put("configmaps", "orders-pooler-certificates", { data: { "ca.crt": text } });
     trust(bench.authorityText);
     const admin = new Pooler(pod, {
-        ...networkOf(pod),
+        ...NETWORK,
         addressesOf: () => Promise.resolve([host]),
     });
     await admin.pause("writes");

@@ -51,7 +51,7 @@ describe("three members", () => {
         await cluster.whole();
         cluster.change({ successor: undefined });
         expect(cluster.state.leadership).toMatchObject({ primary: "b", term: term + 1 });
-        expect(former.log).not.toMatch(/: (rewind|copy)$/m);
+        expect(former.log).not.toMatch(/is rewound|copies the data/);
     });
 
     test("fence a primary that still runs, and rewind it later", async () => {
@@ -65,7 +65,9 @@ describe("three members", () => {
         const { length } = former.log;
         await former.start();
         await cluster.whole();
-        expect(former.log.slice(length).match(/(?<=: )(rewind|copy)$/gm)).toEqual(["rewind"]);
+        expect(former.log.slice(length).match(/is rewound|copies the data/g)).toEqual([
+            "is rewound",
+        ]);
         expect(await former.rows("SELECT FROM public.rows WHERE id < 0")).toEqual([]);
     });
 
@@ -112,7 +114,9 @@ describe("three members", () => {
         await cluster.primary.rows("CHECKPOINT");
         const { length } = replica.log;
         await replica.start();
-        await soon(() => replica.log.slice(length)).toMatch(/: release the data\n.*: copy\n/);
+        await soon(() => replica.log.slice(length)).toMatch(
+            /gives up its data.*\n.* copies the data/,
+        );
     });
 
     test("acknowledge nothing without a replica, and go on after the loss of all", async () => {

@@ -1,5 +1,5 @@
 // The upgrade from 17 to 18 with a hostile owner, and with indexes that 18 computes in another way. The cluster has one member, so these
-// tests prove nothing about replicas, Patroni or the pooler.
+// tests prove nothing about replicas or the pooler.
 import { afterAll, expect } from "vitest";
 import { waitFor } from "../../../components/pod/wait.js";
 import { NO_MICROMAMBA } from "../../harness/lacks.js";

@@ -1,13 +1,14 @@
-// A real PostgreSQL primary and its replica without Patroni: long work, a replica that cannot open, and clients that hold every connection.
+// A real PostgreSQL primary and its replica without agents: long work, a replica that cannot open, and clients that hold every connection.
 import type pg from "pg";
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
 import { script } from "../../../components/engines/engine.js";
-import { adminCreation } from "../../../components/engines/postgresql/pod/accounts.js";
+import { accountsCreation } from "../../../components/engines/postgresql/pod/accounts.js";
 import { contextOf } from "../../../components/engines/postgresql/pod/agent/context.js";
-import { PROCESSES, waitIn } from "../../../components/engines/postgresql/pod/agent/copy-again.js";
+import { PROCESSES, waitIn } from "../../../components/engines/postgresql/pod/agent/stuck.js";
+import { Handover } from "../../../components/engines/postgresql/pod/agent/handover.js";
 import { Leader } from "../../../components/engines/postgresql/pod/agent/leader.js";
 import { verifiedLogin } from "../../../components/engines/postgresql/pod/members.js";
-import { networkOf, withSession } from "../../../components/engines/postgresql/pod/network.js";
+import { NETWORK, withSession } from "../../../components/engines/postgresql/pod/network.js";
 import { openSession, type Session } from "../../../components/engines/postgresql/pod/session.js";
 import { newClient, psql } from "../../../components/engines/postgresql/pod/sql.js";
 import { standingAt, standingOf } from "../../../components/engines/postgresql/pod/standing.js";
@@ -36,7 +37,7 @@ let server: Server;
 function agent() {
     const scene = podIn(cluster, { members: [A] });
     const member = scene.member(A, { home: scene.root, sockets: server.sockets });
-    return contextOf(member, networkOf(scene.pod));
+    return contextOf(member, NETWORK);
 }
 
 async function superuserAt(host: string, database = "postgres"): Promise<Session> {
@@ -54,8 +55,8 @@ async function superuserAt(host: string, database = "postgres"): Promise<Session
 beforeAll(async () => {
     server = await Server.empty(
         cluster,
-        `CREATE ROLE app LOGIN ${password("app")}; CREATE DATABASE app OWNER app; ${adminCreation(cluster.password("admin")).join(";")};
-        CREATE ROLE replication LOGIN REPLICATION ${password("replication")}; CREATE ROLE rewind LOGIN ${password("rewind")}`,
+        `CREATE ROLE app LOGIN ${password("app")}; CREATE DATABASE app OWNER app; ${accountsCreation((account) => cluster.password(account)).join(";")};
+        REVOKE pg_use_reserved_connections FROM replication, rewind`,
         ...["--max_connections=25", `--reserved_connections=${RESERVED_CONNECTIONS}`],
     );
     await server.run(
@@ -108,7 +109,7 @@ describe("the account of jobs sees", () => {
     });
 });
 
-test("a replica that has received much WAL and has not replayed it would delay a failover", async () => {
+test("a replica that has received much WAL and has not replayed it would delay a handover", async () => {
     const session = await superuserAt(replica);
     await session.rows("SELECT pg_wal_replay_pause()");
     await server.run(
@@ -116,7 +117,6 @@ test("a replica that has received much WAL and has not replayed it would delay a
     );
     await soon(() => standingOf(session)).toMatchObject({
         delay: expect.stringMatching(/^has \d+ MB of WAL to replay$/) as string,
-        mayBeChosen: true,
     });
     await session.rows("SELECT pg_wal_replay_resume()");
     await soon(() => standingOf(session)).toEqual({ role: "replica", work: [] });
@@ -184,7 +184,7 @@ describe("while the application holds every connection,", () => {
             );
         // An earlier session may still be ending.
         for (let refusals = 0; refusals < 5;) if (!(await open())) refusals++;
-        // Patroni has two, and the exporter one.
+        // The agents of two replicas have one each, and so has the exporter.
         const socket = {
             host: server.sockets,
             user: "postgres",
@@ -199,7 +199,7 @@ describe("while the application holds every connection,", () => {
             held.push(await context.network.open(each));
         }
         // This opens the agent's.
-        await new Leader(context).reserveConnections();
+        await new Leader(context, new Handover(context)).reserveConnections();
     });
 
     test.each([["quorum", "admin"], ["replication"], ["rewind"]])(

@@ -1,12 +1,22 @@
 // A cluster of one member with PostgreSQL 17, for major upgrades. The servers, pg_upgrade, the agent's part of an upgrade and the jobs are
-// real. This file stands in for Patroni and the kubelet, and the API server is an imitation.
-import { appendFileSync, chownSync, existsSync, readdirSync, readFileSync } from "node:fs";
+// real. This file stands in for the rounds, and the API server is an imitation.
+import {
+    appendFileSync,
+    chownSync,
+    existsSync,
+    readdirSync,
+    readFileSync,
+    writeFileSync,
+} from "node:fs";
 import pg from "pg";
 import { onTestFinished } from "vitest";
 import { scriptsOf } from "../../../components/engines/files.js";
 import { contextOf } from "../../../components/engines/postgresql/pod/agent/context.js";
 import { Upgrades } from "../../../components/engines/postgresql/pod/agent/upgrade/index.js";
-import type { Term } from "../../../components/engines/postgresql/pod/agent/write-address.js";
+import {
+    isRunning,
+    stop,
+} from "../../../components/engines/postgresql/pod/agent/server/postmaster.js";
 import { open } from "../../../components/engines/postgresql/pod/backup/recover.js";
 import { majorUpgradeVerbs } from "../../../components/engines/postgresql/pod/jobs/major-upgrade.js";
 import type { Network } from "../../../components/engines/postgresql/pod/network.js";
@@ -21,22 +31,30 @@ import { sleep, SYSTEM_CLOCK } from "../../../components/pod/wait.js";
 import { DATABASE_USER_ID } from "../../../sandbox/images/debian.js";
 import { recipeFor } from "../../../sandbox/images/index.js";
 import type { Bench } from "../../harness/servers/pods.js";
+import { ledBy } from "../../unit/engines/postgresql/imitation.js";
 import { A, Scene } from "../../unit/pod/scene.js";
 
-const STATUS = { state: "running", role: "primary", timeline: 1, xlog: { location: 1 } };
-
 /** Only the pod's own server can be reached, by its socket. */
-const NETWORK: Network = {
-    rest: () => Promise.resolve(JSON.stringify({ ...STATUS, patroni: { name: `${A}-0` } })),
+const networkTo = (host: string): Network => ({
     open: (login) =>
-        login.to === "socket" ? openSession(login) : Promise.reject(new Error("no network")),
+        openSession(
+            login.to === "socket" ? login : { ...login, to: "socket", host, user: "postgres" },
+        ),
     addressesOf: () => Promise.resolve([]),
-};
+});
 
 /** It must be made inside a test, which then runs as the database's user: the server takes the agent's login from the kernel. */
 export class Upgrading {
     public readonly scene: Scene = new Scene(
-        { members: [A], planned: [A], clusterId: "17", major: "17", wantedMajor: "18" },
+        {
+            members: [A],
+            planned: [A],
+            clusterId: "17",
+            major: "17",
+            wantedMajor: "18",
+            durability: "preferred",
+            ...ledBy(A, [A]),
+        },
         { clock: SYSTEM_CLOCK, tools: () => Promise.resolve(this.tools) },
     );
     /** Runs before each command of the agent. */
@@ -47,10 +65,11 @@ export class Upgrading {
     private readonly member = this.scene.member(A, {
         ...{ home: this.scene.folder("home"), sockets: this.sockets },
     });
-    private readonly context = contextOf(this.member, NETWORK);
+    private readonly context = contextOf(this.member, networkTo(this.sockets));
     private readonly upgrades = new Upgrades(this.context);
     private runner!: Runner;
-    private term: Term | undefined;
+    private isStopped = false;
+    private term: object | undefined;
 
     private readonly tools: Tools = {
         file: (name, content) => this.runner.file(name, content),
@@ -61,10 +80,7 @@ export class Upgrading {
             ),
         run: async (command, options) => {
             await this.before(command.join(" "));
-            if (command.at(-1) !== "kill -TERM 1") return this.runner.run(command, options);
-            await this.stop();
-            void this.upgrades.beforeStart().then(() => this.serve());
-            return "";
+            return this.runner.run(command, options);
         },
     };
 
@@ -94,14 +110,14 @@ export class Upgrading {
         cluster.runner = await Runner.open(pod.paths.run);
         const report = JSON.stringify({ disk: { free: 2 ** 40 } });
         api.put("configmaps", pod.names.reports, { data: { [A]: report } });
-        // Patroni's notes are not those of the old data, so they need no change.
-        for (const name of ["config", "leader", "sync"])
-            api.put("configmaps", `${pod.cluster.name}-${name}`, { metadata: {} });
+        writeFileSync(`${pod.paths.run}/command`, "");
         await cluster.initialise();
         void (async () => {
             while (!test.hasEnded) {
                 await sleep(0.3);
-                await cluster.member.readRecord();
+                await cluster.context
+                    .exclusively(() => cluster.keepRunning())
+                    .catch((error: unknown) => pod.log(`start: ${String(error)}`));
                 await cluster.upgrades
                     .round(cluster.leads ? cluster.term : undefined)
                     .catch((error: unknown) => pod.log(`round: ${String(error)}`));
@@ -135,7 +151,7 @@ export class Upgrading {
             owners,
             own: {},
         });
-        await this.scene.ending(majorUpgradeVerbs(job, NETWORK)[verb]());
+        await this.scene.ending(majorUpgradeVerbs(job, networkTo(this.sockets))[verb]());
         return this.scene.lines.findLast((line) => /^(done|REFUSED|FAILED):/.test(line))!;
     }
 
@@ -160,8 +176,8 @@ export class Upgrading {
     }
 
     public async stop(): Promise<void> {
-        this.term = undefined;
-        await this.context.data.stopServer();
+        this.isStopped = true;
+        await this.context.exclusively(() => stop(this.context.local));
     }
 
     /** A file that code writes to with the server's rights, which no rollback takes back. */
@@ -191,12 +207,18 @@ export class Upgrading {
         );
     }
 
+    private async keepRunning(): Promise<void> {
+        const isHeld = await this.upgrades.holdsServer(await this.member.readRecord());
+        if (isHeld || this.isStopped) this.term = undefined;
+        else if (!(await isRunning(this.context.local))) await this.serve();
+    }
+
     private async serve(): Promise<void> {
         const { data } = this.context;
         const options = [`--options=-k ${this.sockets}`, `--log=${this.scene.root}/server.log`];
         await this.runner.run(
             await data.command("pg_ctl", "start", `--pgdata=${data.path}`, ...options),
         );
-        this.term = { timeline: "00000001" };
+        this.term = {};
     }
 }

@@ -1,11 +1,11 @@
 // PostgreSQL's users and extensions: ../users.ts, and the ways in which a user could block the jobs or use their rights. Logical slots need
-// Patroni, so test/pods/steps/pooler.ts has them.
+// the agents, so test/pods/steps/pooler.ts has them.
 import { writeFileSync } from "node:fs";
 import { expect, onTestFinished, test } from "vitest";
-import { parse } from "yaml";
-import { adminCreation } from "../../../components/engines/postgresql/pod/accounts.js";
+
+import { accountsCreation } from "../../../components/engines/postgresql/pod/accounts.js";
 import { usersVerbs } from "../../../components/engines/postgresql/pod/jobs/users/verbs.js";
-import { networkOf } from "../../../components/engines/postgresql/pod/network.js";
+import { NETWORK } from "../../../components/engines/postgresql/pod/network.js";
 import { openSession } from "../../../components/engines/postgresql/pod/session.js";
 import { postgresql } from "../../../components/engines/postgresql/postgresql.js";
 import { objectNames } from "../../../components/plan/names.js";
@@ -18,18 +18,15 @@ import { Server } from "../../harness/servers/servers.js";
 import { Scene as PodScene } from "../../unit/pod/scene.js";
 import { BY_HAND, type Dialect, testUsers, USERS } from "../users.js";
 
-/** Over the network, the server has the rules for logins that Patroni would give it. */
+/** Over the network, the server has a member's rules for logins. */
 function start(cluster: LocalCluster): Promise<Server> {
-    const patroni = Object.values(postgresql.configuration(cluster.facts)).find((text) =>
-        text.includes("pg_hba"),
-    )!;
-    const { pg_hba } = (parse(patroni) as { postgresql: { pg_hba: string[] } }).postgresql;
-    writeFileSync(`${cluster.disk}/hba.conf`, ["local all all trust", ...pg_hba].join("\n"));
+    const rules = postgresql.configuration(cluster.facts)["pg_hba.conf"]!;
+    writeFileSync(`${cluster.disk}/hba.conf`, `local all all trust\n${rules}`);
     const accounts = [
         // A member creates these before it gets any settings, so its statistics do not have them.
         "SET pg_stat_statements.track_utility = off",
-        `ALTER ROLE postgres PASSWORD '${cluster.password("superuser")}'`,
-        ...adminCreation(cluster.password("admin")),
+
+        ...accountsCreation((account) => cluster.password(account)),
         "SET ROLE quorum; SET createrole_self_grant = 'set, inherit'",
         `CREATE ROLE app LOGIN PASSWORD '${cluster.password("app")}'; CREATE DATABASE app OWNER app`,
     ];
@@ -226,7 +223,7 @@ testUsers(POSTGRESQL, (scene) => {
             .mount("certificates", { "ca.crt": "", "node.crt": "", "node.key": "" });
         const login = { host: scene.server.sockets, user: "postgres", database: "postgres" };
         const open = () => openSession({ to: "socket", ...login, seconds: 30 });
-        const verbs = usersVerbs({ pod } as never, { ...networkOf(pod), open });
+        const verbs = usersVerbs({ pod } as never, { ...NETWORK, open });
         await expect(verbs.lock("reports")).rejects.toThrow(
             "ROLLBACK PREPARED 'held' in database billing",
         );

@@ -35,7 +35,11 @@ function seenBy(world: World, member: Member) {
     const follows = loaded?.is === "replica" && loaded.source?.term === state!.leadership.term;
     return {
         ...{ self: member.name, now: world.now, state, marker: member.disk.marker },
-        ...{ isReleased: member.disk.isReleased, server: observe(member) },
+        ...{
+            isReleased: member.disk.isReleased,
+            wantsCopy: world.toRebuild.has(member.name),
+            server: observe(member),
+        },
         hearsPrimary: termLed(world.logIn(member, state?.leadership.primary)) !== undefined,
         successorEnd: follows ? successor!.replayed : undefined,
     };
@@ -115,6 +119,7 @@ function fetch(world: World, member: Member, step: Extract<Step, { do: "rewind" 
         Object.assign(disk, { log, oldest: Math.min(disk.oldest, step.fork) });
     else member.disk = { ...emptyDisk(), log, oldest: log.length, marker: step.marker };
     member.hasLostDisk = false;
+    if (step.do === "copy") world.toRebuild.delete(member.name);
     return true;
 }
 

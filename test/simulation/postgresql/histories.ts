@@ -102,6 +102,7 @@ class Cluster {
                 "loses its disk, if it may": () => this.loseDisk(member),
                 "removes old WAL": () => (member.disk.oldest = member.disk.log.length - 1),
                 "sees a rotation of the passwords": () => (member.password = ++world.password),
+                "is asked to copy its data again": () => world.toRebuild.add(name),
                 "is asked to lead": () => world.change({ successor: name }),
                 ...(options.scales && {
                     "sees another size planned": () => (this.size = random.between(1, 5)),

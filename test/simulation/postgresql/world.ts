@@ -104,6 +104,8 @@ export const emptyDisk = (): Disk => ({
 export const newAgent = (): Agent => ({ memory: new Map(), steps: [] });
 
 export class World {
+    /** The members that have asked for a new copy. */
+    public readonly toRebuild = new Set<string>();
     /** The members that have a pod. */
     public readonly members = new Map<string, Member>();
     public state: ClusterState;

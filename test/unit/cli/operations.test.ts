@@ -222,7 +222,7 @@ describe("restart", () => {
     });
 
     const PAUSED = {
-        what: "Patroni is paused",
+        what: "failover is paused",
         remedy: "Resume it",
         forbidsRestart: true,
     } as const;

@@ -5,11 +5,11 @@ import { AcknowledgedWrites } from "../../../bench/contender.js";
 import { compare, type Run } from "../../../bench/measure.js";
 import { benchmarksPage } from "../../../bench/page.js";
 import { CONFIGURATION as RAW_GROUP } from "../../../bench/raw-group-replication.js";
-import { configuration as rawPatroni } from "../../../bench/raw-patroni.js";
+
 import { type Figure, readResults, type Result, withResult } from "../../../bench/record.js";
 import { SECTIONS } from "../../../bench/sections.js";
 import { mysql } from "../../../components/engines/mysql/mysql.js";
-import { clusterSettings, postgresql } from "../../../components/engines/postgresql/postgresql.js";
+
 import type { EngineClient } from "../../harness/pods/workload.js";
 import { given } from "../given.js";
 
@@ -82,15 +82,6 @@ test("raw group replication has the time limits of Quorum's group", () => {
     const limitsIn = (text: string) => text.match(/^group_replication_\w+_timeout = .*/gm)!.sort();
     const ours = Object.values(mysql.configuration(facts(spec()))).join("\n");
     expect(limitsIn(RAW_GROUP)).toEqual(limitsIn(ours));
-});
-
-test("raw Patroni has the time limits and the durability of Quorum's PostgreSQL", () => {
-    const limitsIn = (settings: object) =>
-        Object.entries(settings)
-            .filter(([key]) => /^ttl$|_wait$|_timeout$|^synchronous_|^failsafe_/.test(key))
-            .sort();
-    const { bootstrap } = JSON.parse(rawPatroni("")) as { bootstrap: { dcs: object } };
-    expect(limitsIn(bootstrap.dcs)).toEqual(limitsIn(clusterSettings(given(postgresql).spec())));
 });
 
 /** The writes of a cluster whose primary gives these answers, one for each read. */

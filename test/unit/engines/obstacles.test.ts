@@ -8,9 +8,6 @@ import * as mysql from "../../../components/engines/mysql/pod/agent/obstacles.js
 import type { Context } from "../../../components/engines/postgresql/pod/agent/context.js";
 import { verifierOf } from "../../../components/engines/postgresql/pod/accounts.js";
 import * as postgresql from "../../../components/engines/postgresql/pod/agent/obstacles.js";
-import type { PatroniSettings } from "../../../components/engines/postgresql/pod/plans.js";
-import { clusterSettings } from "../../../components/engines/postgresql/postgresql.js";
-import { acceptSpec } from "../../../components/rules/accept.js";
 import { DEFAULT_ACCESS_OPTIONS } from "../../../components/engines/postgresql/pod/session-options.js";
 import {
     commandIn,
@@ -131,8 +128,8 @@ describe("PostgreSQL", () => {
     };
     test.each([
         [{}, PRIMARY, []],
-        [{ unsafe: { fsync: "ALTER SYSTEM" } }, REPLICA, one("ALTER SYSTEM RESET fsync")],
-        [{ unsafe: { fsync: "Patroni's configuration" } }, REPLICA, one("--pg fsync=null")],
+        [{ unsafe: ["fsync"] }, REPLICA, one("ALTER SYSTEM RESET fsync")],
+
         [{ receiver: 7 }, REPLICA, one("quorum restart")],
         [{ lostSlots: ["changes"] }, PRIMARY, one("quorum:logicalDecoding.slots")],
         [{ lostSlots: ["changes"] }, REPLICA, []],
@@ -160,22 +157,6 @@ describe("PostgreSQL", () => {
             server: { openWithDefaultAccess },
         } as unknown as Context;
         expect(effectsOf(await postgresql.obstacles(context, PRIMARY))).toEqual(effects);
-    });
-
-    test.each([
-        [{}, []],
-        [{ synchronous_mode: false }, one("--set synchronous_mode=quorum")],
-        [{ synchronous_mode: undefined }, one("--set synchronous_mode=quorum")],
-        [{ synchronous_mode_strict: false }, one("--set synchronous_mode_strict=on")],
-        [{ synchronous_node_count: 1 }, one("--set synchronous_node_count=2")],
-        [{ synchronous_mode: false, quorum_durability: { synchronous_mode: "off" } }, []],
-        [{ loop_wait: 20 }, []],
-    ])("names the remedy for Patroni's settings after the change %j", (change, effects) => {
-        const planned = clusterSettings(
-            acceptSpec({ name: "orders", engine: "postgresql", zones: ["a"], replicas: 5 }).spec,
-        );
-        const settings = { ...planned, ...change } as PatroniSettings;
-        expect(effectsOf(postgresql.changedDurability(newMember(), settings))).toEqual(effects);
     });
 
     test("notices a password that differs from the mounted one, later than a rotation would end", () => {

@@ -41,7 +41,8 @@ test("each default image has its file of facts", () => {
     ).toEqual(DEFAULTS);
 });
 
-test.each(ENGINE_NAMES.map(engineOf).filter(({ isExperimental }) => !isExperimental))(
+// PostgreSQL brings its own /etc/passwd.
+test.each((["mysql", "mongodb"] as const).map(engineOf))(
     "$name runs as the user of its default image",
     ({ name, user }) => expect(vendorFacts(name).user).toBe(user),
 );
@@ -65,14 +66,6 @@ test("Renovate's patterns find each default image, in the code and in its facts"
     );
     const expected = Object.values(DEFAULTS).map((image) => image.replace(":v", ":"));
     expect(found.sort()).toEqual([...expected, ...expected].sort());
-});
-
-test("PostgreSQL 17 comes from the image with Patroni 4.1, and an older Spilo is refused", () => {
-    const asked = { ...ORDERS, engine: "postgresql", version: "17" };
-    expect(acceptSpec(asked).spec.image).toBe(vendorFacts("postgresql").image);
-    expect(() => acceptSpec({ ...asked, image: "ghcr.io/zalando/spilo-17:4.0-p3" })).toThrow(
-        "has a Patroni before 4.1",
-    );
 });
 
 test.each(ENGINE_NAMES)(

@@ -19,7 +19,7 @@ const BASE = {
 
 test.each([
     [{ replication: "group" }, "replication group needs one network"],
-    [{ engine: "postgresql", replication: undefined }, "Patroni elects the leader"],
+    [{ engine: "postgresql", replication: undefined }, "at the addresses of their pods"],
 ])("%j is refused", (over, reason) => {
     expect(refusalLines({ ...BASE, ...over }).join()).toContain(reason);
 });

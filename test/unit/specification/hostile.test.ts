@@ -100,8 +100,8 @@ const HOSTILE: readonly [string, readonly unknown[], string, object?][] = [
     ],
     [
         "image",
-        ["postgres:18", "docker.io/library/postgres:18.1"],
-        "has no Patroni",
+        ["postgres:18-alpine", "docker.io/library/postgres:18.1-alpine3.22"],
+        "is built on Alpine Linux",
         { engine: "postgresql" },
     ],
     [

@@ -2,7 +2,7 @@
 
 import { createHash, createHmac, pbkdf2Sync, randomBytes } from "node:crypto";
 
-/** The account of jobs and of other members. It is also the user of Patroni's REST API and of PgBouncer's console. */
+/** The account of jobs and of other members. It is also the user of PgBouncer's console. */
 export const ADMIN = "quorum";
 
 /** In a migration: the role that owns the subscription, and through which {@link ADMIN} has the owners' rights until the cutover. */
@@ -39,13 +39,29 @@ export function isOfOtherPassword(verifier: string, password: string): boolean {
     );
 }
 
-/**
- * The statements by which the superuser creates {@link ADMIN}. The account may create databases and roles, and can connect when all other
- * connections are in use. It is no superuser, so it needs no certificate (pg_hba).
- */
-export const adminCreation = (password: string): string[] => [
-    HIDE_STATEMENTS,
-    `CREATE ROLE ${ADMIN} LOGIN CREATEDB CREATEROLE PASSWORD '${verifierOf(password)}'`,
-    `GRANT pg_monitor, pg_use_reserved_connections TO ${ADMIN}`,
-    `GRANT SET ON PARAMETER log_min_error_statement TO ${ADMIN}`,
+/** What pg_rewind calls (https://www.postgresql.org/docs/18/app-pgrewind.html). */
+const OF_REWIND = [
+    "pg_ls_dir(text, boolean, boolean)",
+    "pg_stat_file(text, boolean)",
+    "pg_read_binary_file(text)",
+    "pg_read_binary_file(text, bigint, bigint, boolean)",
 ];
+
+/**
+ * The statements by which the superuser creates Quorum's accounts, each on one line. They can connect when all other connections are in
+ * use. {@link ADMIN} may create databases and roles. It is no superuser, so it needs no certificate (pg_hba).
+ */
+export function accountsCreation(passwordOf: (account: string) => string): string[] {
+    const password = (account: string) => `PASSWORD '${verifierOf(passwordOf(account))}'`;
+    return [
+        HIDE_STATEMENTS,
+        `ALTER ROLE postgres ${password("superuser")}`,
+        `CREATE ROLE ${ADMIN} LOGIN CREATEDB CREATEROLE ${password("admin")}`,
+        `CREATE ROLE replication LOGIN REPLICATION ${password("replication")}`,
+        `CREATE ROLE rewind LOGIN ${password("rewind")}`,
+        `GRANT pg_monitor TO ${ADMIN}`,
+        `GRANT pg_use_reserved_connections TO ${ADMIN}, replication, rewind`,
+        `GRANT SET ON PARAMETER log_min_error_statement TO ${ADMIN}`,
+        `GRANT EXECUTE ON FUNCTION ${OF_REWIND.join()} TO rewind`,
+    ];
+}

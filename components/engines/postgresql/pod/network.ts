@@ -1,40 +1,24 @@
-// All that PostgreSQL's programs send over the network, except to Kubernetes: SQL, requests to Patroni, and DNS lookups.
+// All that PostgreSQL's programs send over the network, except to Kubernetes: SQL and DNS lookups.
 
 import { lookup } from "node:dns/promises";
-import type { IncomingMessage } from "node:http";
-import { request } from "node:https";
-import { text } from "node:stream/consumers";
 import type { Pod } from "../../../pod/pod";
-import { within } from "../../../pod/wait";
-import { ADMIN } from "./accounts";
-import { REST_PORT } from "./plans";
+import { serially, within } from "../../../pod/wait";
 import { type Login, openSession, type Session } from "./session";
 import { whileCrowded } from "./sql";
 
-/** The time limit of opening a connection to Patroni, and of a lookup, in seconds. */
-const CONNECT_SECONDS = 3;
-
-export interface RestRequest {
-    readonly method: "GET" | "POST" | "PATCH";
-    readonly host: string;
-    readonly path: string;
-    readonly body?: object;
-    readonly seconds: number;
-}
+/** The time limit of a lookup, in seconds. */
+const LOOKUP_SECONDS = 3;
 
 export interface Network {
-    /** Resolves to Patroni's answer. Rejects without an answer, and if its status is no success. */
-    readonly rest: (request: RestRequest) => Promise<string>;
     readonly open: (login: Login) => Promise<Session>;
     readonly addressesOf: (host: string) => Promise<string[]>;
 }
 
-export const networkOf = (pod: Pod): Network => ({
-    rest: (sent) => askPatroni(pod, sent),
+export const NETWORK: Network = {
     open: (login) => whileCrowded(() => openSession(login), login.seconds),
     addressesOf: async (host) =>
-        (await within(CONNECT_SECONDS, lookup(host, { all: true }))).map(({ address }) => address),
-});
+        (await within(LOOKUP_SECONDS, lookup(host, { all: true }))).map(({ address }) => address),
+};
 
 /** Opens a session for one piece of work. */
 export async function withSession<T>(
@@ -57,30 +41,27 @@ export const identityOf = (pod: Pod) => ({
     key: pod.certificate("node.key"),
 });
 
-/** Every request verifies the server, so only a member gets the password. Patroni requires that and a certificate for every change. */
-async function askPatroni(pod: Pod, { method, host, path, body, seconds }: RestRequest) {
-    const sent = request({
-        ...{ method, host, port: REST_PORT, path, agent: false },
-        ca: pod.certificate("ca.crt"),
-        ...(method !== "GET" && {
-            ...identityOf(pod),
-            auth: `${ADMIN}:${pod.password("patroni-password")}`,
-            headers: { "content-type": "application/json" },
-        }),
-    });
-    const giveUp = () => sent.destroy(new Error(`Patroni at ${host} does not answer`));
-    const timers = [
-        setTimeout(giveUp, seconds * 1000),
-        setTimeout(() => sent.socket?.connecting && giveUp(), CONNECT_SECONDS * 1000),
-    ];
-    try {
-        const response = await new Promise<IncomingMessage>((resolve, reject) => {
-            sent.on("response", resolve).on("error", reject).end(JSON.stringify(body));
+/** Runs short queries one after another in one session, because each new one costs the server a process. A failure ends the session. */
+export class SharedSession {
+    private session: Session | undefined;
+    private readonly inTurn = serially();
+
+    public constructor(private readonly open: () => Promise<Session>) {}
+
+    public rows<Row extends object>(text: string, ...values: unknown[]): Promise<Row[]> {
+        return this.inTurn(async () => {
+            try {
+                this.session ??= await this.open();
+                return await this.session.rows<Row>(text, ...values);
+            } catch (error) {
+                this.end();
+                throw error;
+            }
         });
-        const answer = await text(response);
-        if (response.statusCode! < 300) return answer;
-        throw new Error(`HTTP ${response.statusCode!} from Patroni at ${host}: ${answer}`);
-    } finally {
-        timers.forEach(clearTimeout);
+    }
+
+    public end(): void {
+        this.session?.end();
+        this.session = undefined;
     }
 }

@@ -1,14 +1,15 @@
 // What PostgreSQL's definition tells its programs in pods, and the constants that both sides use.
 
+import type { Durability } from "./leadership/leadership";
+
 export const SQL_PORT = 5432;
-/** Patroni's REST API. */
-export const REST_PORT = 8008;
+
 /** PgBouncer cannot send reads and writes of one database to different hosts. So each has a process with a port of its own. */
 export const POOLER_PORTS = { writes: 6432, reads: 6433 } as const;
 
 /** Where a member's disk is mounted. */
 export const DISK = "/quorum/data";
-/** The data directory is below the disk's root, because PostgreSQL requires mode 0700 and Patroni may rename the directory. */
+/** The data directory is below the disk's root, because PostgreSQL requires mode 0700, and a copy replaces the directory. */
 export const dataDirectoryOn = (disk: string): string => `${disk}/pgdata`;
 
 /** The programs of a major version in Debian's layout. An image may have several versions, and its PATH names only one. */
@@ -21,23 +22,35 @@ export const MAX_LAG_BYTES = MAX_LAG_MB * 1024 * 1024;
 /** Name of one of PostgreSQL's settings -> its value. */
 export type ServerSettings = Readonly<Record<string, string>>;
 
-/** Patroni's settings for the whole cluster (docs/dynamic_configuration.rst). In a change, `null` removes a value. */
-export interface PatroniSettings {
-    readonly [name: string]: unknown;
-    readonly pause?: boolean | null;
-    /** `patronictl edit-config` stores `off` as false. */
-    readonly synchronous_mode?: string | boolean;
-    readonly synchronous_mode_strict?: boolean;
-    readonly synchronous_node_count?: number;
-    readonly postgresql?: { readonly parameters?: Readonly<Record<string, unknown>> };
-    /** A copy of the settings that `quorum:durability` depends on. Patroni ignores it. Agents report a setting that differs from its copy. */
-    readonly quorum_durability?: Readonly<Record<string, string | number | boolean>>;
-    /** The names of the slots of `quorum:logicalDecoding`. Patroni ignores them. Slots that people have added are not among them. */
-    readonly quorum_slots?: readonly string[] | null;
-}
+/** The mounted configuration: the servers' settings that only new pods change, as JSON, and who may log in. */
+export const FILES = { settings: "settings.json", access: "pg_hba.conf" } as const;
+
+/** In the data directories of earlier releases: Patroni's copy of its settings. */
+export const PATRONI_FILE = "patroni.dynamic.json";
+
+/** The ConfigMaps that Patroni has created in these releases. */
+export const patroniObjects = (cluster: string): string[] =>
+    ["config", "failover", "leader", "sync"].map((name) => `${cluster}-${name}`);
+
+/** The settings that a cluster has unless `quorum:settings` changes them. */
+export const DEFAULTS = {
+    // PostgreSQL's defaults. Idle connections cost memory, too, so a pooler is the better way to serve more clients.
+    ...{ max_connections: "100", max_worker_processes: "8" },
+    ...{ max_prepared_transactions: "0", max_locks_per_transaction: "64" },
+    // Enough for 50 members (spec.ts) and their base backups. Each costs a few kilobytes.
+    ...{ max_wal_senders: "64", max_replication_slots: "64" },
+    // A replica has no slots for other members. After its promotion, they find the WAL here that they lack.
+    wal_keep_size: "128MB",
+};
+
+/** With the C library's collation, an image with another C library would silently corrupt every index on text. */
+export const INITDB_OPTIONS = [
+    ...["--data-checksums", "--encoding=UTF8", "--locale-provider=builtin", "--locale=C.UTF-8"],
+    "--set=huge_pages=off",
+];
 
 export interface AgentPart {
-    /** The folder in memory for Patroni's configuration and password files. */
+    /** The folder in memory for the server's configuration and password file. */
     readonly home: string;
     /** The folder with the server's socket. */
     readonly sockets: string;
@@ -53,7 +66,10 @@ export interface UserSettings {
 }
 
 export interface MembershipPart {
-    readonly patroni: PatroniSettings;
+    readonly durability: Durability;
+    /** The settings that the members get from the record. */
+    readonly parameters: ServerSettings;
+    readonly isArchived: boolean;
     readonly settings?: UserSettings;
     /** Whether a job has put the data of `quorum:origin` on the first disk. That job refuses a disk with other data. */
     readonly hasOrigin: boolean;

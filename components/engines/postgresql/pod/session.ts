@@ -30,6 +30,8 @@ export type Login = Target &
               readonly authority: string;
               /** The members' certificate and its key, without which the superuser cannot log in. */
               readonly identity?: { readonly cert: string; readonly key: string };
+              /** The name in the server's certificate, if `host` is an address. */
+              readonly certifiedAs?: string;
               readonly replication?: "true";
           }
         | {
@@ -111,7 +113,11 @@ function transportOf(login: Login): pg.ClientConfig {
                 // An event trigger may call a function of the database's owner. Only the superuser may switch them off.
                 options: `${SESSION_OPTIONS}${login.identity ? " -c event_triggers=off" : ""}`,
                 // Without `host`, Node.js would compare the certificate of an address with "localhost".
-                ssl: { host: login.host, ca: login.authority, ...login.identity },
+                ssl: {
+                    host: login.certifiedAs ?? login.host,
+                    ca: login.authority,
+                    ...login.identity,
+                },
                 enableChannelBinding: true,
                 ...(login.replication && { replication: login.replication }),
             };

@@ -18,6 +18,9 @@ export const quoteString = (text: string): string => pg.escapeLiteral(text);
 /** The value of a parameter in a connection string. It is no SQL. */
 export const quoteParameter = (value: string): string => `'${value.replaceAll(/['\\]/g, "\\$&")}'`;
 
+/** An expression for a position in the WAL as a number of bytes, which is exact up to 8 PiB. */
+export const inBytes = (lsn: string): string => `(${lsn} - '0/0')::float8`;
+
 /** A client of the driver that has not connected yet, so that the caller can watch the login. */
 export function newClient(config: pg.ClientConfig): pg.Client {
     const client = new pg.Client({ ...config, application_name: "quorum" });

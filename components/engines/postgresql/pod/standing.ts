@@ -44,8 +44,7 @@ export async function standingOf(session: Pick<Session, "rows">): Promise<Standi
     if (lagBytes === null) return { work };
     if (lagBytes <= MAX_LAG_BYTES) return { role: "replica", work };
     const delay = `has ${Math.round(lagBytes / 2 ** 20)} MB of WAL to replay`;
-    // A failover takes the replica that has received the most, whatever it has replayed.
-    return { role: "replica", work, delay, mayBeChosen: true };
+    return { role: "replica", work, delay };
 }
 
 /** Asks a member over the network. */

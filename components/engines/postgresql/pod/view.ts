@@ -1,137 +1,92 @@
-// The state of the database cluster, from what each member's Patroni says about itself. Pure.
+// The state of the database cluster, from the record and from what each server says about itself. Pure.
 
+import { without } from "../../../pod/record";
+import type { Leadership } from "./leadership/leadership";
+import { nameIn } from "./leadership/names";
 import { MAX_LAG_BYTES } from "./plans";
+import { inBytes } from "./sql";
 
-/** The answer to GET /patroni (patroni/api.py, get_postgresql_status). Most fields are missing while the server does not run. */
 export interface Status {
-    /** `name` is the name of the pod. */
-    readonly patroni: { readonly name: string };
-    readonly state: string;
-    readonly role?: string;
-    /** A replica has none while its server has another password of replication than the Secret. */
-    readonly timeline?: number | null;
+    readonly isPrimary: boolean;
+    /** The slot through which a replica streams; `null` without a stream. */
+    readonly stream: string | null;
     /** Positions in the WAL, in bytes. */
-    readonly xlog?: Readonly<
-        Partial<Record<"location" | "received_location" | "replayed_location", number | null>>
-    >;
-    readonly replication_state?: string;
-    /** The clients that replicate from this server. */
-    readonly replication?: readonly {
-        readonly application_name: string;
-        readonly sync_state?: string;
-    }[];
-    readonly database_system_identifier?: string;
-    readonly cluster_unlocked?: boolean;
-    /** Whether a leader that cannot reach the API server has called this member lately. */
-    readonly failsafe_mode_is_active?: boolean;
-    readonly pending_restart?: boolean;
-    readonly tags?: { readonly failover_priority?: number };
+    readonly received: number;
+    readonly replayed: number | null;
+    /** The logical slots that have all of their changes. */
+    readonly slots: readonly string[];
+    /** The hash of the record's settings that the server has read. */
+    readonly parameters: string | null;
+    readonly needsRestart: boolean;
 }
 
-/** Patroni, its slots and its streams have the names of pods. */
-export const memberOf = (pod: string): string => pod.replace(/-[^-]*$/, "");
-const nameOf = (status: Status): string => memberOf(status.patroni.name);
-
-/** The end of the WAL that a member has written. 0 while its server does not run. */
-export const endOfWal = ({ xlog = {} }: Status): number =>
-    Math.max(xlog.location ?? 0, xlog.received_location ?? 0, xlog.replayed_location ?? 0);
-
-export const isRunningReplica = ({ role, state }: Status): boolean =>
-    role === "replica" && state === "running";
-
-export const isStreaming = (status: Status): boolean => status.replication_state === "streaming";
+export const STATUS = `SELECT NOT pg_is_in_recovery() AS "isPrimary",
+    (SELECT coalesce(slot_name, '') FROM pg_stat_wal_receiver WHERE status = 'streaming') AS stream,
+    ${inBytes("CASE WHEN pg_is_in_recovery() THEN greatest(pg_last_wal_receive_lsn(), pg_last_wal_replay_lsn()) ELSE pg_current_wal_flush_lsn() END")} AS received,
+    ${inBytes("pg_last_wal_replay_lsn()")} AS replayed,
+    ARRAY(SELECT slot_name::text FROM pg_replication_slots WHERE slot_type = 'logical' AND invalidation_reason IS NULL) AS slots,
+    current_setting('quorum.parameters', true) AS parameters, EXISTS (SELECT FROM pg_settings WHERE pending_restart) AS "needsRestart"`;
 
 /** The members that have answered. A member that is missing here is unknown: it may be lost, or only out of reach. */
 export class View {
-    /** The running primary that holds the lock. Of several, the one on the newest timeline. */
+    /** The record's primary, if it answers as one. Before the record's first term, any member that does. */
     public readonly leader: string | undefined;
-    private readonly statuses: ReadonlyMap<string, Status>;
 
-    public constructor(statuses: readonly Status[]) {
-        const [leader] = statuses
-            .filter((each) => each.role === "primary" && each.state === "running")
-            .filter((each) => !each.cluster_unlocked)
-            .sort((one, other) => (other.timeline ?? 0) - (one.timeline ?? 0));
-        this.leader = leader && nameOf(leader);
-        this.statuses = new Map(statuses.map((each) => [nameOf(each), each]));
+    public constructor(
+        private readonly statuses: ReadonlyMap<string, Status>,
+        private readonly leadership: Leadership,
+    ) {
+        const { term, primary, votes } = leadership;
+        [this.leader] = this.those(
+            ({ isPrimary }, member) => isPrimary && (term === 0 || (member === primary && !votes)),
+        );
     }
 
-    public statusOf(member: string | undefined): Status | undefined {
-        return member === undefined ? undefined : this.statuses.get(member);
+    public get answering(): string[] {
+        return [...this.statuses.keys()];
     }
 
-    /** The leader, and the members that stream. */
+    /** The leader, and the members that stream in its term. */
     public get takingPart(): string[] {
-        return this.those((status, member) => member === this.leader || isStreaming(status));
+        const { term } = this.leadership;
+        return this.those(
+            ({ stream }, member) =>
+                member === this.leader ||
+                (term === 0 ? stream !== null : stream === nameIn(term, member)),
+        );
     }
 
     /** The leader, and the members that follow it closely. */
     public get upToDate(): string[] {
-        return this.takingPart.filter((each) => (this.lagOf(each) ?? Infinity) <= MAX_LAG_BYTES);
+        const end = this.statuses.get(this.leader ?? "")?.received ?? Infinity;
+        return this.takingPart.filter(
+            (each) => end - this.statuses.get(each)!.received <= MAX_LAG_BYTES,
+        );
     }
 
-    /** The leader, and all members that it sends WAL to. Backups and other clients replicate too, under other names. */
-    public get listedByLeader(): string[] | undefined {
-        if (this.leader === undefined) return undefined;
-        const { replication = [] } = this.statusOf(this.leader)!;
-        const pods = replication.map((each) => each.application_name);
-        return [this.leader, ...pods.filter((pod) => /-\d+-0$/.test(pod)).map(memberOf)];
-    }
-
-    /** How many bytes of the leader's WAL a member has not received; `undefined` if that is unknown. */
-    public lagOf(member: string): number | undefined {
-        if (member === this.leader) return 0;
-        const leader = this.statusOf(this.leader);
-        const received = this.statusOf(member)?.xlog?.received_location;
-        return leader && received ? Math.max(0, endOfWal(leader) - received) : undefined;
-    }
-
-    /** Whether a replica has much WAL left to replay, as after a pause. It would have to replay that before it accepts writes. */
-    public hasBacklog(member: string): boolean {
-        const xlog = this.statusOf(member)?.xlog;
+    /** Whether the primary would hand over to this member. */
+    public confirms(member: string): boolean {
         return (
-            (xlog?.received_location ?? 0) - (xlog?.replayed_location ?? Infinity) > MAX_LAG_BYTES
+            this.upToDate.includes(member) &&
+            this.leadership.rules.at(-1)!.confirmers.includes(member)
         );
     }
 
-    /** The members that have data, whether or not their servers run. */
-    public get withData(): string[] {
-        return this.those(({ role }) => role !== "uninitialized");
-    }
-
-    /** Whether a server runs as primary, with or without the lock. A replica shows that by its stream, or by a call in failsafe mode. */
-    public get hasPrimary(): boolean {
-        const signs = (status: Status) =>
-            (status.role === "primary" && status.state === "running") ||
-            isStreaming(status) ||
-            status.failsafe_mode_is_active === true;
-        return this.those(signs).length > 0;
-    }
-
-    public get runningReplicas(): string[] {
-        return this.those(isRunningReplica);
-    }
-
-    /** The replicas that Patroni could promote although another one has a newer timeline. It compares only positions in the WAL. */
-    public get aheadOnOlderTimeline(): string[] {
-        const replicas = [...this.statuses.values()].filter(isRunningReplica);
-        const newest = this.newestTimelineOf(this.runningReplicas);
-        const end = Math.max(
-            ...replicas.filter(({ timeline }) => timeline === newest).map(endOfWal),
+    /**
+     * What a handover to a member that {@link confirms} would cost, as a clause; `undefined` if nothing.
+     *
+     * @param slots the logical slots that replicas keep.
+     */
+    public drawbackOf(member: string, slots: readonly string[]): string | undefined {
+        const [own, leader] = [this.statuses.get(member)!, this.statuses.get(this.leader!)!];
+        const [lacking] = without(slots, ...own.slots).filter((slot) =>
+            leader.slots.includes(slot),
         );
-        return replicas
-            .filter((each) => (each.timeline ?? newest) < newest && endOfWal(each) >= end)
-            .map(nameOf);
-    }
-
-    /** The highest timeline that one of these members reports; 0 if none reports one. */
-    public newestTimelineOf(members: readonly string[]): number {
-        return Math.max(0, ...members.map((member) => this.statusOf(member)?.timeline ?? 0));
-    }
-
-    /** Whether only this member has the priority of the preferred leader (agent/configuration.ts). */
-    public prefers(member: string): boolean {
-        return this.those(({ tags }) => (tags?.failover_priority ?? 1) > 1).join() === member;
+        if (lacking !== undefined)
+            return `it gets the logical slot ${lacking} only when its reader has caught up`;
+        return own.received - (own.replayed ?? 0) > MAX_LAG_BYTES
+            ? "its replay of the WAL is paused or far behind"
+            : undefined;
     }
 
     private those(holds: (status: Status, member: string) => boolean): string[] {

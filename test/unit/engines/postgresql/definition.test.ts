@@ -3,12 +3,12 @@ import { describe, expect, test } from "vitest";
 import { uriOf } from "../../../../components/objects/binding.js";
 import { findChanges } from "../../../../components/rules/changes.js";
 import {
-    clusterSettings,
     memorySettings,
     postgresql,
     walSettings,
 } from "../../../../components/engines/postgresql/postgresql.js";
-import { jobContainers } from "../../../../components/engines/containers.js";
+import { INITDB_OPTIONS } from "../../../../components/engines/postgresql/pod/plans.js";
+import { jobContainers, memberContainers } from "../../../../components/engines/containers.js";
 import { memberAccess } from "../../../../components/engines/shared.js";
 import type { CompleteSpec } from "../../../../components/specification/spec.js";
 import { given } from "../../given.js";
@@ -54,29 +54,13 @@ describe("WAL is bounded by the disk", () => {
 
 describe("durability", () => {
     test.each([
-        [1, "off", 1],
-        [2, "off", 1],
-        [3, "quorum", 1],
-        [5, "quorum", 2],
-        [7, "quorum", 3],
-    ])("of %i members is %s by default, with %i replicas in a commit", (replicas, mode, count) => {
-        expect(clusterSettings(spec({ replicas }))).toMatchObject({
-            synchronous_mode: mode,
-            synchronous_node_count: count,
-        });
-    });
-
-    test("quorum lets a replica take over, however much WAL the lost leader has never acknowledged", () => {
-        const limitOf = (durability: string) =>
-            clusterSettings(spec({ durability }))["maximum_lag_on_failover"];
-        expect([limitOf("quorum"), limitOf("async")]).toEqual([Number.MAX_SAFE_INTEGER, 2 ** 20]);
-    });
-
-    test("can be configured", () => {
-        expect(clusterSettings(spec({ durability: "async" }))["synchronous_mode"]).toBe("off");
-        expect(
-            clusterSettings(spec({ replicas: 2, durability: "quorum" }))["synchronous_mode"],
-        ).toBe("quorum");
+        [{ replicas: 1 }, "preferred"],
+        [{ replicas: 2 }, "preferred"],
+        [{ replicas: 3 }, "quorum"],
+        [{ durability: "async" }, "async"],
+        [{ replicas: 2, durability: "quorum" }, "quorum"],
+    ])("with %j is %s", (changes, durability) => {
+        expect(postgresql.membership(facts(spec(changes))).own).toMatchObject({ durability });
     });
 
     test("quorum with one member is refused", () => {
@@ -84,7 +68,7 @@ describe("durability", () => {
             {
                 path: "durability",
                 value: "quorum",
-                reason: "a write cannot wait for a second member, because there is only one: use async, or more replicas",
+                reason: "a write cannot wait for a second member, because there is only one: remove the key, or use more replicas",
             },
         ]);
     });
@@ -99,22 +83,22 @@ describe("durability", () => {
         ]);
     });
 
-    test("that changes to async because members leave is announced", () => {
+    test("that changes because members leave is announced", () => {
         const findings = findChanges(spec(), spec({ replicas: 2 }));
         expect(findings).toContainEqual({
             severity: "announced",
             path: "durability",
             old: "quorum",
-            new: "async",
-            reason: "writes are acknowledged by the primary alone from now on: if it is lost, the last of them can be lost too.",
+            new: "preferred",
+            reason: "writes wait for a replica from now on, unless the replicas are away. A failover by itself loses none.",
         });
     });
 });
 
 describe("versions", () => {
     test("17 and 18 have an image, others are refused", () => {
-        expect(postgresql.image("18")).toBe("ghcr.io/zalando/spilo-18:4.1-p2");
-        expect(postgresql.image("17.6")).toBe("ghcr.io/zalando/spilo-18:4.1-p2");
+        expect(postgresql.image("18")).toMatch(/^postgres:18\.\d+-trixie$/);
+        expect(postgresql.image("17.6")).toMatch(/^postgres:17\.\d+-trixie$/);
         expect(problemsOf({ version: "16.2" })).toEqual([
             {
                 path: "version",
@@ -123,6 +107,13 @@ describe("versions", () => {
             },
         ]);
     });
+
+    test.each([
+        "pgvector/pgvector:pg18",
+        "pgvector/pgvector:0.8.1-pg18-trixie",
+        "postgis/postgis:18-3.6",
+        "ghcr.io/zalando/spilo-18:4.1-p2",
+    ])("%s needs no other key", (image) => expect(problemsOf({ image })).toEqual([]));
 
     test("a new major version is accepted, whatever its minor one is", () => {
         expect(postgresql.upgradeRefusal("17.6", "18.1")).toBeUndefined();
@@ -159,7 +150,7 @@ describe("a member that stays", () => {
         ["another durability", { durability: "async" }],
         ["another primary", { primary: "orders-b-0" }],
         ["a larger disk", { storage: { size: "20Gi" } }],
-        ["a minor version", { version: "18.6", image: postgresql.image("18") }],
+        ["a minor version", { version: "18.7", image: postgresql.image("18") }],
     ])("is not restarted by %s", (_, changes) => {
         expect(podOf(spec(changes))).toEqual(podOf(spec()));
     });
@@ -189,7 +180,7 @@ describe("the membership job", () => {
 });
 
 describe("access", () => {
-    test("a member may write the record, its report, Patroni's objects and its own pod, each by name, and nothing else", () => {
+    test("a member may write the record and its report, each by name, and nothing else", () => {
         const of = facts(spec());
         // test/program/rights.test.ts shows which parts of these objects a member may write.
         const access = memberAccess(postgresql, of, of.first).map(
@@ -227,26 +218,6 @@ describe("access", () => {
                 verbs: ["get"],
             },
             { apiGroup: "", resource: "pods", names: [`${of.first.name}-0`], verbs: ["get"] },
-            {
-                apiGroup: "",
-                resource: "configmaps",
-                names: ["orders-config", "orders-leader", "orders-sync"],
-                verbs: ["get", "patch"],
-            },
-            {
-                apiGroup: "",
-                resource: "configmaps",
-                names: ["orders-failover"],
-                verbs: ["patch"],
-            },
-            { apiGroup: "", resource: "configmaps", verbs: ["create", "list", "watch"] },
-            { apiGroup: "", resource: "pods", verbs: ["list", "watch"] },
-            {
-                apiGroup: "",
-                resource: "pods",
-                names: [`${of.first.name}-0`],
-                verbs: ["patch"],
-            },
         ]);
     });
 
@@ -264,11 +235,8 @@ describe("access", () => {
 
     test("neither initdb nor a server uses the node's huge pages, which a pod may not use", () => {
         const files = postgresql.configuration(facts(spec()));
-        expect(JSON.parse(files["patroni.yml"]!)).toMatchObject({
-            postgresql: { parameters: { huge_pages: "off" } },
-        });
-        const { bootstrap } = JSON.parse(files["form.yml"]!) as { bootstrap: { initdb: object[] } };
-        expect(bootstrap.initdb).toContainEqual({ set: "huge_pages=off" });
+        expect(JSON.parse(files["settings.json"]!)).toMatchObject({ huge_pages: "off" });
+        expect(INITDB_OPTIONS).toContain("--set=huge_pages=off");
         expect(problemsOf({ settings: { huge_pages: "on" } })).toMatchObject([
             {
                 path: "settings.huge_pages",
@@ -277,49 +245,9 @@ describe("access", () => {
         ]);
     });
 
-    test("only Patroni's own account uses the socket, which has no channel to bind a password to", () => {
-        const { postgresql: settings } = JSON.parse(
-            postgresql.configuration(facts(spec()))["patroni.yml"]!,
-        ) as { postgresql: Record<string, unknown> };
-        expect(settings).toMatchObject({ use_unix_socket: true });
-        expect(settings).not.toHaveProperty("use_unix_socket_repl");
-        expect(settings["pg_hba"]).toEqual([
-            "local all postgres peer",
-            "local all all scram-sha-256",
-            "hostssl replication replication all scram-sha-256",
-            "hostssl all postgres all scram-sha-256 clientcert=verify-ca",
-            "hostssl all all all scram-sha-256",
-        ]);
-    });
-
-    test("Patroni and its servers verify the other members, and keep the channel binding", () => {
-        const settings = postgresql.configuration(facts(spec()))["patroni.yml"]!;
-        const { ctl, restapi, postgresql: part } = JSON.parse(settings) as Record<string, object>;
-        const authority = "/quorum/certificates/ca.crt";
-        const verified = {
-            sslmode: "verify-ca",
-            sslrootcert: authority,
-            channel_binding: "require",
-        };
-        expect(part).toMatchObject({
-            authentication: { replication: verified, rewind: verified },
-        });
-        // Without a client certificate, `insecure` would turn off all verification.
-        expect(ctl).toMatchObject({
-            cacert: authority,
-            certfile: "/quorum/certificates/node.crt",
-        });
-        expect(restapi).toMatchObject({ cafile: authority, verify_client: "optional" });
-    });
-
-    test("the membership job has reserved connections, beside those for superusers", () => {
-        expect(postgresql.configuration(facts(spec()))["patroni.yml"]).toContain(
-            '"reserved_connections": "7"',
-        );
-    });
-
-    test("no configuration file has a password", () => {
-        const files = Object.values(postgresql.configuration(facts(spec()))).join("\n");
-        expect(files).not.toMatch(/"password"/);
+    test("the server's container has no token and no password", () => {
+        const of = facts(spec());
+        const [server] = memberContainers(postgresql, of, of.first);
+        expect([server!.api, server!.credentials]).toEqual([undefined, undefined]);
     });
 });

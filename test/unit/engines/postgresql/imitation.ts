@@ -1,13 +1,20 @@
-// An imitation of the members' Patroni, their servers and PgBouncer, behind the programs' seam `Network`. The lists with pods show that the
-// originals answer alike.
-import type {
-    Network,
-    RestRequest,
-} from "../../../../components/engines/postgresql/pod/network.js";
+// An imitation of the members' servers and of PgBouncer, behind the programs' seam `Network`. The lists with pods show that the originals
+// answer alike.
+import {
+    type Leadership,
+    NO_LEADERSHIP,
+} from "../../../../components/engines/postgresql/pod/leadership/leadership.js";
+import { nameIn } from "../../../../components/engines/postgresql/pod/leadership/names.js";
+import {
+    leadershipOf,
+    parametersHash,
+} from "../../../../components/engines/postgresql/pod/leadership/record.js";
+import { neededAmong } from "../../../../components/engines/postgresql/pod/leadership/rules.js";
+import type { Network } from "../../../../components/engines/postgresql/pod/network.js";
 import type { Login } from "../../../../components/engines/postgresql/pod/session.js";
-import { memberOf, type Status } from "../../../../components/engines/postgresql/pod/view.js";
-import { podOf } from "../../../../components/plan/names.js";
+import { STATUS, type Status } from "../../../../components/engines/postgresql/pod/view.js";
 import { memberAt } from "../../../../components/pod/pod.js";
+import { without } from "../../../../components/pod/record.js";
 import { A, B, C, Scene } from "../../pod/scene.js";
 import type { RecordValues } from "../../pod/api.js";
 import type { Tools } from "../../../../components/pod/pod.js";
@@ -21,8 +28,7 @@ export interface Server {
     is: "primary" | "streaming" | "waiting";
     /** In bytes. */
     lag?: number;
-    ignoresTags?: boolean;
-    /** Replaces parts of the answer to GET /patroni. */
+    /** Replaces parts of its status. */
     says?: Partial<Status>;
 }
 
@@ -44,14 +50,12 @@ export class ImitatedCluster {
         [C]: { is: "streaming" },
     };
     public readonly statements: Statement[] = [];
-    /** Requests that change something, as "MEMBER PATH BODY", and commands to the pooler, as "PORT COMMAND". */
+    /** Commands to the pooler, as "PORT COMMAND". */
     public readonly events: string[] = [];
     public hasPooler = false;
-    public refusedSwitchovers = 0;
+
     /** Answers a statement, or throws. Without an answer, a statement has no rows. */
     public sql: (statement: Statement) => Rows = () => undefined;
-    /** Runs before each request to Patroni. */
-    public beforeRequest: (member: string, request: RestRequest) => void = () => undefined;
     public readonly scene: Scene;
     private readonly pausedPorts = new Set<number>();
 
@@ -64,7 +68,6 @@ export class ImitatedCluster {
         this.scene.api.put("configmaps", "orders-pooler-certificates", {
             data: { "ca.crt": "its CA" },
         });
-        this.note("config", { initialize: IDENTITY, config: "{}" });
     }
 
     public get leader(): string | undefined {
@@ -76,28 +79,14 @@ export class ImitatedCluster {
         return this.statements.map(({ text }) => text).filter((text) => pattern.test(text));
     }
 
-    /** Changes the annotations of one of Patroni's ConfigMaps. */
-    public note(key: string, annotations: Record<string, string | null>): void {
-        this.scene.api.put("configmaps", `orders-${key}`, { metadata: { annotations } });
-    }
-
-    public notes(key: string): Partial<Record<string, string>> {
-        const { metadata } = this.scene.api.get("configmaps", `orders-${key}`) ?? {};
-        return (
-            (metadata as { annotations?: Record<string, string> } | undefined)?.annotations ?? {}
-        );
-    }
-
     /** The network as a job sees it, or as the agent of `self`. */
     public network(self = ""): Network {
         return {
-            rest: (request) =>
-                new Promise((resolve) => {
-                    const member = request.host === "127.0.0.1" ? self : memberAt(request.host);
-                    resolve(this.answer(member, request));
-                }),
             open: (login) => {
-                const to = login.to === "socket" ? "socket" : memberAt(login.host);
+                const to =
+                    login.to === "socket"
+                        ? "socket"
+                        : memberAt(login.host).replace("address-of-", "");
                 const member = { socket: self, orders: this.leader ?? "none" }[to] ?? to;
                 const isThere = () =>
                     login.to === "pooler" || member === "" || this.servers[member];
@@ -117,6 +106,7 @@ export class ImitatedCluster {
 
     private execute(statement: Statement): object[] {
         const { login, text } = statement;
+        if (text === STATUS) return [this.statusOf(statement.to)];
         if (login.to !== "pooler") {
             this.statements.push(statement);
             return this.sql(statement) ?? [];
@@ -128,44 +118,37 @@ export class ImitatedCluster {
         return [];
     }
 
-    private answer(member: string, request: RestRequest): string {
-        this.beforeRequest(member, request);
-        if (!this.servers[member]) throw new Error("connection refused");
-        if (request.method === "GET") return JSON.stringify(this.statusOf(member));
-        this.events.push(`${member} ${request.path} ${JSON.stringify(request.body)}`);
-        if (request.path === "/switchover") {
-            if (this.refusedSwitchovers-- > 0) throw new Error("HTTP 412");
-            const { candidate } = request.body as { candidate?: string };
-            const next = candidate ? memberOf(candidate) : this.scene.api.record.preferred;
-            this.servers[member].is = "streaming";
-            this.servers[next]!.is = "primary";
-            this.note("leader", { leader: podOf(next) });
-            this.scene.api.setRecord({ address: `address-of-${next}` });
-        }
-        return "done";
-    }
-
     private statusOf(member: string): Status {
         const { is, lag = 0, says } = this.servers[member]!;
-        const { preferred, draining } = this.scene.api.record;
-        const streams = Object.entries(this.servers).filter(([, each]) => each?.is === "streaming");
-        const replication = streams.map(([name, each]) => ({
-            application_name: podOf(name),
-            sync_state: draining.includes(name) && !each!.ignoresTags ? "async" : "quorum",
-        }));
-        const at = END_OF_WAL - lag;
+        const { record } = this.scene.api;
         return {
-            ...{ patroni: { name: podOf(member) }, state: "running", timeline: 2 },
-            database_system_identifier: IDENTITY,
-            tags: { failover_priority: member === preferred ? 2 : 1 },
-            ...(is === "primary"
-                ? { role: "primary", xlog: { location: at }, replication }
-                : { role: "replica", xlog: { received_location: at, replayed_location: at } }),
-            ...(is === "streaming" && { replication_state: "streaming" }),
-            ...(this.leader === undefined && { cluster_unlocked: true }),
+            isPrimary: is === "primary",
+            stream: is === "streaming" ? nameIn(leadershipOf(record).term, member) : null,
+            ...{ received: END_OF_WAL - lag, replayed: END_OF_WAL - lag },
+            ...{ slots: [], parameters: parametersHash(record), needsRestart: false },
             ...says,
         };
     }
+}
+
+/** A term in which all these members have confirmed the primary's writes. */
+export function ledBy(primary: string, members: readonly string[], term = 2) {
+    const rule = {
+        primary,
+        confirmers: without(members, primary),
+        needed: neededAmong(members),
+        isAsync: false,
+    };
+    const history = [{ number: term, start: 0 }];
+    const leadership: Leadership = {
+        ...NO_LEADERSHIP,
+        term,
+        primary,
+        history,
+        rules: [rule],
+        isServing: true,
+    };
+    return { leadership, primary, address: `address-of-${primary}` };
 }
 
 /** The record of three members, of which the first one leads. */
@@ -174,7 +157,9 @@ export const FORMED = {
     members: [A, B, C],
     planned: [A, B, C],
     preferred: A,
-    address: `address-of-${A}`,
+    durability: "quorum",
+    addresses: Object.fromEntries([A, B, C].map((member) => [member, `address-of-${member}`])),
+    ...ledBy(A, [A, B, C]),
 } satisfies RecordValues;
 
 /** An imitation of the container with the vendor's programs. `run` may throw. */

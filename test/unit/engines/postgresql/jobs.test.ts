@@ -9,7 +9,7 @@ import { upgradeCheckVerbs } from "../../../../components/engines/postgresql/pod
 import { Passwords } from "../../../../components/pod/jobs/passwords.js";
 import { runUpgradeCheck } from "../../../../components/pod/jobs/upgrade-check.js";
 import { decoded, type KubernetesObject } from "../../../../components/pod/kubernetes.js";
-import { CommandError } from "../../../../components/pod/runner.js";
+
 import type { RecordValues } from "../../pod/api.js";
 import { A, B, C } from "../../pod/scene.js";
 import { FORMED, ImitatedCluster, type Server, toolsThat } from "./imitation.js";
@@ -18,8 +18,6 @@ describe("the check before members are restarted", () => {
     interface Given {
         readonly record?: RecordValues;
         readonly servers?: ImitatedCluster["servers"];
-        /** `null`: there is no such program. */
-        readonly patroni?: string | null;
         /** `null`: the application's database refuses the login. */
         readonly libraries?: readonly string[] | null;
         readonly mayBeAway?: string[];
@@ -28,17 +26,14 @@ describe("the check before members are restarted", () => {
 
     async function check({
         record = FORMED,
-        patroni = "patroni 4.1.0\n",
+
         libraries = [],
         ...given
     }: Given = {}) {
         // The search for libraries is the real one, in a folder of the test.
-        const tools = toolsThat(([program, ...args]) => {
-            if (program === "bash")
-                return execFileSync("bash", args.with(2, cluster.scene.folder("disk"))).toString();
-            if (patroni === null) throw new CommandError("not found", 127, "", "");
-            return patroni;
-        });
+        const tools = toolsThat(([, ...args]) =>
+            execFileSync("bash", args.with(2, cluster.scene.folder("disk"))).toString(),
+        );
         const cluster: ImitatedCluster = new ImitatedCluster({ ...record, first: B }, tools);
         Object.assign(cluster.servers, given.servers);
         cluster.scene.mount("disk", { "pg_cron.so": "", "plpgsql.so": "" });
@@ -73,25 +68,22 @@ describe("the check before members are restarted", () => {
         expect(await check(given)).toContain(DONE);
     });
 
-    test.each([
-        [
-            "patroni 4.0.4\n",
-            "REFUSED: the image has patroni 4.0.4, which reports a lagging replica as ready",
-        ],
-        ["patroni 3.3.8", "REFUSED: the image has patroni 3.3.8"],
-        ["patroni (wrapped) 4.0.4", "which reports a lagging replica as ready"],
-        ["patroni", "REFUSED: the image's Patroni does not say its version"],
-        [null, "REFUSED: the image has no Patroni"],
-        ["patroni 5.0.0", "nothing was formed yet"],
-    ])("looks at the image's %j also for a new cluster", async (patroni, words) => {
-        expect(await check({ record: {}, patroni })).toContain(words);
+    test("needs the first member too if all stop together", async () => {
+        const record = { ...FORMED, durability: "", leadership: undefined };
+        expect(await check({ record })).toContain(DONE);
+        expect(await check({ record, servers: { [B]: undefined } })).toContain(
+            `REFUSED: all members would stop together, and none would lead before ${B} is back`,
+        );
     });
 
     test.each<[string, Server | undefined]>([
         ["is away", undefined],
         ["does not stream", { is: "waiting" }],
         ["is far behind", { is: "streaming", lag: 17_000_000 }],
-        ["does not report how far behind it is", { is: "streaming", says: { xlog: {} } }],
+        [
+            "streams in an earlier term",
+            { is: "streaming", says: { stream: "quorum_1_orders_c_0" } },
+        ],
     ])("refuses, and names a member that %s", async (_, server) => {
         const output = await check({ servers: { [C]: server } });
         expect(output).toMatch(

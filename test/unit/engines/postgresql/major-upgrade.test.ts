@@ -16,6 +16,8 @@ import {
 } from "../../../../components/engines/postgresql/pod/agent/upgrade/catalogue.js";
 import { contextOf } from "../../../../components/engines/postgresql/pod/agent/context.js";
 import { Attempt } from "../../../../components/engines/postgresql/pod/agent/upgrade/attempt.js";
+import { Upgrades } from "../../../../components/engines/postgresql/pod/agent/upgrade/index.js";
+import { previousOf } from "../../../../components/plan/previous.js";
 import { includes } from "../../../../components/engines/postgresql/pod/backup/wal.js";
 import { majorUpgradeVerbs } from "../../../../components/engines/postgresql/pod/jobs/major-upgrade.js";
 import { awaitStart } from "../../../../components/pod/agent/main.js";
@@ -30,7 +32,7 @@ import { FORMED, IDENTITY, ImitatedCluster } from "./imitation.js";
 
 const NEW_IDENTITY = "7380000000000000002";
 const upgradeAt = (step: MajorUpgrade["step"]): MajorUpgrade => ({
-    ...{ attempt: "1", from: IDENTITY, major: "18", primary: A },
+    ...{ attempt: "1", from: IDENTITY, major: "18", primary: A, term: 3 },
     ...{ step, ready: [], beats: {}, notes: [] },
 });
 
@@ -80,7 +82,7 @@ describe("a member that starts after a kill", () => {
     /** Both directories are there, as after pg_upgrade. */
     function killedAt(step: MajorUpgrade["step"]) {
         const clusterId = step === "committed" ? NEW_IDENTITY : IDENTITY;
-        const cluster = new Agents({ ...FORMED, clusterId, elected: A, upgrade: upgradeAt(step) });
+        const cluster = new Agents({ ...FORMED, clusterId, upgrade: upgradeAt(step) });
         const { member, verbs, disk } = cluster.agent(A, {});
         const control = readFileSync(`${disk}/pgdata/global/pg_control`, "utf8");
         cluster.scene.mount("disk", {
@@ -88,7 +90,7 @@ describe("a member that starts after a kill", () => {
             [`${A}/upgrade/new/global/pg_control`]: control.replace(IDENTITY, NEW_IDENTITY),
         });
         renameSync(`${disk}/pgdata/global/pg_control`, `${disk}/pgdata/global/pg_control.old`);
-        cluster.note("leader", { leader: `${B}-0`, optime: "1" });
+
         const started = async () => {
             await awaitStart(member, verbs);
             return /\d{19}/.exec(readFileSync(`${disk}/pgdata/global/pg_control`, "utf8"))![0];
@@ -102,7 +104,6 @@ describe("a member that starts after a kill", () => {
             const { cluster, started } = killedAt(step);
             expect(await started()).toBe(IDENTITY);
             expect(cluster.scene.api.record.upgrade!.step).toBe("failed");
-            expect(cluster.notes("config").initialize).toBe(IDENTITY);
         },
     );
 
@@ -113,32 +114,25 @@ describe("a member that starts after a kill", () => {
             if (isBetween) renameSync(`${disk}/pgdata`, `${disk}/upgrade/old`);
             expect(await started()).toBe(NEW_IDENTITY);
             expect(existsSync(`${disk}/upgrade/new`)).toBe(false);
-            expect(cluster.notes("config").initialize).toBe(NEW_IDENTITY);
+            expect(JSON.parse(readFileSync(`${disk}/pgdata.json`, "utf8"))).toEqual({
+                marker: { history: [{ number: 3, start: 0 }], isPrimary: true },
+            });
         },
     );
 });
 
-test.each(["stop", "convert", "link"] as const)(
-    "no replica is promoted in step %s",
-    async (step) => {
-        const mayPromote = (upgrade: MajorUpgrade) =>
-            new Agents({ ...FORMED, upgrade }).agent(B, {}).hooks["promote"]!([]);
-        expect(await mayPromote(upgradeAt(step))).toBe(false);
-        expect(await mayPromote(upgradeAt("failed"))).toBe(true);
-    },
-);
-
 test.each([
-    ["check", true],
-    ["convert", false],
-] as const)("whether a refused promotion is a problem in step %s", async (step, isProblem) => {
-    const cluster = new Agents({ ...FORMED, upgrade: upgradeAt(step) });
-    cluster.servers = { [B]: { is: "waiting" } };
-    cluster.note("sync", { leader: `${A}-0` });
-    cluster.sql = () => [{ isReplica: true, lagBytes: null }];
-    const { hooks, verbs } = cluster.agent(B, {});
-    expect(await hooks["promote"]!([])).toBe(false);
-    expect(JSON.stringify(await verbs.observe()).includes("is not promoted")).toBe(isProblem);
+    ["check", false],
+    ["stop", true],
+    ["convert", true],
+    ["link", true],
+    ["failed", false],
+] as const)("in step %s no round may start or promote a server: %s", async (step, isHeld) => {
+    const { context, member } = new Agents({ ...FORMED, upgrade: upgradeAt(step) }).agent(B, {});
+    const upgrades = new Upgrades(context);
+    expect(await upgrades.holdsServer(await member.readRecord())).toBe(isHeld);
+    // Without the API server, the last record counts.
+    expect(await upgrades.holdsServer(undefined)).toBe(isHeld);
 });
 
 describe("an attempt", () => {
@@ -263,11 +257,39 @@ describe("the change rules", () => {
     const said = (...[old, wanted]: Parameters<typeof findChanges>) =>
         findChanges(old, wanted).map(({ severity, reason }) => `${severity}: ${reason}`);
 
-    test("announce the outage, and no restart", () => {
-        expect(said(spec("17"), spec("18"))).toEqual([
+    test("announce the outage, and no restart if the image stays", () => {
+        const image = "ghcr.io/zalando/spilo-18:4.1-p2";
+        expect(said(spec("17", { image }), spec("18", { image }))).toEqual([
             expect.stringMatching(/^announced: pg_upgrade .* WRITES STOP .* no way back to 17\.$/),
         ]);
     });
+
+    const [OLD, NEW, NEXT] = [spec("17"), spec("18"), spec("18", { image: "postgres:18.8" })];
+    const PREVIOUS = { major: 17, image: OLD.image };
+
+    test.each([
+        ["the upgrade", NEW, OLD, "17", undefined, PREVIOUS],
+        ["another try with another image", NEXT, OLD, "17", PREVIOUS, PREVIOUS],
+        ["the rest of an update that has upgraded the data", NEW, OLD, "18", PREVIOUS, PREVIOUS],
+        ["the next update", NEW, NEW, "18", PREVIOUS, PREVIOUS],
+        ["the next image", NEXT, NEW, "18", PREVIOUS, undefined],
+        ["the way back", OLD, OLD, "17", PREVIOUS, undefined],
+        [
+            "an image with both versions",
+            { ...NEW, image: OLD.image },
+            OLD,
+            "17",
+            undefined,
+            undefined,
+        ],
+    ])(
+        "give members the programs of the previous image where needed: %s",
+        (_, wanted, specification, major, previous, result) => {
+            expect(
+                previousOf(wanted, { record: { major, previous }, reached: { specification } }),
+            ).toEqual(result);
+        },
+    );
 
     test("refuse other settings in the same update", () => {
         expect(said(spec("17"), spec("18", { settings: { work_mem: "8MB" } }))).toContain(

@@ -1,18 +1,14 @@
 // No password goes to a server that is not a member. The driver and TLS are real, and the servers are rogues on this machine.
 import { readFileSync } from "node:fs";
-import type { IncomingMessage } from "node:http";
-import { createServer } from "node:https";
+
 import { once } from "node:events";
 import { type AddressInfo, createServer as createPlainServer } from "node:net";
 import { TLSSocket } from "node:tls";
-import { expect, onTestFinished, test, vi } from "vitest";
-import { networkOf } from "../../../../components/engines/postgresql/pod/network.js";
+import { expect, onTestFinished, test } from "vitest";
+
 import { type Login, openSession } from "../../../../components/engines/postgresql/pod/session.js";
 import { Authority } from "../../../../sandbox/test/authority.js";
 import { Scene } from "../../pod/scene.js";
-
-const plans = vi.hoisted(() => ({ REST_PORT: 0, SQL_PORT: 0 }));
-vi.mock("../../../../components/engines/postgresql/pod/plans.js", () => plans);
 
 const PASSWORD = "Sesame-0pen-Sesame";
 
@@ -22,7 +18,7 @@ function certificates(isOurs: boolean) {
     const ours = new Authority(scene.folder("ours"));
     const signer = isOurs ? ours : new Authority(scene.folder("theirs"));
     const pair = readFileSync(signer.issue("server", "IP:127.0.0.1"), "utf8");
-    return { scene, pair, authority: readFileSync(ours.file("ca.crt"), "utf8") };
+    return { pair, authority: readFileSync(ours.file("ca.crt"), "utf8") };
 }
 
 function message(type: string, body: string): Buffer {
@@ -95,27 +91,3 @@ test.each<[Login["to"], keyof typeof ANSWERS]>([
     expect(responses()).toEqual([expect.stringContaining("SCRAM-SHA-256")]);
     expect(String(error)).toContain("in a way that does not protect it");
 });
-
-test.each([true, false])(
-    "Patroni gets its password only for a change, and only with the cluster's certificate: %s",
-    async (isOurs) => {
-        const { scene, pair, authority } = certificates(isOurs);
-        scene.mount("certificates", { "ca.crt": authority, "node.crt": pair, "node.key": pair });
-        scene.mount("credentials", { "patroni-password": PASSWORD });
-        const heard: IncomingMessage[] = [];
-        const server = createServer({ key: pair, cert: pair }, (request, response) => {
-            heard.push(request);
-            response.end();
-        });
-        await once(server.listen(0, "127.0.0.1"), "listening");
-        onTestFinished(() => void server.close());
-        plans.REST_PORT = (server.address() as AddressInfo).port;
-        const { rest } = networkOf(scene.pod);
-        for (const method of ["GET", "POST"] as const) {
-            await rest({ method, host: "127.0.0.1", path: "/", seconds: 5 }).catch(() => undefined);
-        }
-        expect(heard.map(({ headers }) => headers.authorization)).toEqual(
-            isOurs ? [undefined, `Basic ${btoa(`quorum:${PASSWORD}`)}`] : [],
-        );
-    },
-);

@@ -1,308 +1,139 @@
-// A member's start: forming, copying, and the election of a leader after all members were down. Several real agents run at once.
-import { existsSync, readdirSync, readFileSync, statSync } from "node:fs";
+// The start of the server's container: forming, the first marker of a disk, and the wait while Patroni may still run.
+import { existsSync, readdirSync, readFileSync, statSync, chmodSync } from "node:fs";
 import { describe, expect, test } from "vitest";
-import { failsafeListOf } from "../../../../components/engines/postgresql/pod/dcs.js";
-import { contextOf } from "../../../../components/engines/postgresql/pod/agent/context.js";
 import { awaitStart } from "../../../../components/pod/agent/main.js";
-import type { RecordValues } from "../../pod/api.js";
 import { A, B, C } from "../../pod/scene.js";
-import { Agents, birthOf, type Data } from "./agents.js";
-import { FORMED, IDENTITY, passwordOf } from "./imitation.js";
+import { Agents } from "./agents.js";
+import { FORMED, IDENTITY } from "./imitation.js";
 
-/** All members are down. */
-class Restart extends Agents {
-    /** The members whose Patroni was started, in that order. */
-    public readonly started: string[] = [];
+const WITHOUT_TERM = { ...FORMED, leadership: undefined };
 
-    public constructor(record: RecordValues = FORMED) {
-        super(record);
-        this.servers = {};
-    }
+const markerOf = (disk: string): unknown =>
+    existsSync(`${disk}/pgdata.json`)
+        ? (JSON.parse(readFileSync(`${disk}/pgdata.json`, "utf8")) as { marker: unknown }).marker
+        : undefined;
 
-    public start(name: string, data?: Data, delay = 0) {
-        const agent = this.agent(name, data);
-        this.scene.clock.after(delay, async () => {
-            await awaitStart(agent.member, agent.verbs);
-            this.started.push(name);
-        });
-        return agent;
-    }
+/** Begins the start, and lets time pass. Resolves to whether the container may start by then. */
+async function starts(
+    cluster: Agents,
+    { member, verbs }: ReturnType<Agents["agent"]>,
+    seconds = 10,
+): Promise<() => boolean> {
+    let hasStarted = false;
+    void awaitStart(member, verbs).then(() => (hasStarted = true));
+    await cluster.pass(seconds);
+    return () => hasStarted;
 }
 
-describe("the election", () => {
-    test.each<[string, Record<string, Data & { delay?: number }>, string[]]>([
-        [
-            "the member with the newest timeline leads, whichever starts first",
-            {
-                [A]: { record: "9000" },
-                [B]: { timeline: 3, delay: 7 },
-                [C]: { timeline: 2, record: "500" },
-            },
-            [B],
-        ],
-        [
-            "on one timeline, the newest record counts",
-            { [A]: {}, [B]: { record: "FF" }, [C]: { record: "101" } },
-            [C],
-        ],
-        [
-            "among equal members, the preferred leader leads",
-            { [A]: {}, [B]: { delay: 5 }, [C]: {} },
-            [B],
-        ],
-        ["a majority goes on without a missing member", { [A]: {}, [C]: { record: "200" } }, [C]],
-        ["a minority waits", { [B]: { timeline: 9 } }, []],
-        [
-            "of two histories with the same number, the one that most members have was written to",
-            {
-                [A]: { timeline: 3, birth: 1, record: "900" },
-                [B]: { timeline: 3, birth: 2, record: "200" },
-                [C]: { timeline: 3, birth: 2, record: "300" },
-            },
-            [C],
-        ],
-    ])("%s", async (_, starts, leaders) => {
-        const cluster = new Restart({ ...FORMED, preferred: B });
-        for (const [name, data] of Object.entries(starts)) cluster.start(name, data, data.delay);
-        await cluster.pass(50);
-        expect(cluster.started).toEqual(leaders);
-    });
-
-    test("stores a position as members of the previous release do", async () => {
-        const cluster = new Restart();
-        cluster.start(A, { timeline: 2, birth: 5, record: "3000A8" });
-        await cluster.pass(3);
-        expect(JSON.stringify(cluster.scene.api.get("endpointslices", "orders-write"))).toContain(
-            `"quorum.dev/positions":"${A}=00000002.20261201000000000005.00000000003000A8"`,
-        );
-    });
-
-    test.each([
-        [[A, B, C], {}],
-        [[A, B], { leader: `${C}-0` }],
-    ])(
-        "removes Patroni's notes, and its lock only if all have answered: %j",
-        async (some, lock) => {
-            const cluster = new Restart();
-            cluster.note("config", { config: '{"ttl":20,"pause":true}' });
-            cluster.note("leader", { leader: `${C}-0`, optime: "9" });
-            cluster.note("sync", { leader: `${C}-0`, sync_standby: `${A}-0`, quorum: "0" });
-            for (const name of some) cluster.start(name, {});
-            await cluster.pass(20);
-            expect(cluster.started).toEqual([A]);
-            expect([cluster.notes("leader"), cluster.notes("sync")]).toEqual([lock, {}]);
-            expect(cluster.notes("config")["config"]).toBe('{"ttl":20}');
-        },
-    );
-
-    test("with quorum commit leaves a note that names the elected member, and no leader", async () => {
-        const cluster = new Restart();
-        cluster.note("config", { config: '{"synchronous_mode":"quorum"}' });
-        cluster.note("sync", { leader: `${B}-0`, sync_standby: `${A}-0,${C}-0`, quorum: "1" });
-        for (const name of [A, B]) cluster.start(name, {});
-        await cluster.pass(20);
-        expect(cluster.started).toEqual([A]);
-        expect(cluster.notes("sync")).toEqual({ sync_standby: `${A}-0`, quorum: "0" });
-    });
-
-    test.each([
-        [[A, B, C], false, true],
-        [[A, B], true, false],
-        [[A, B], false, true],
-    ])(
-        "adds the elected member to the failsafe list, unless a leader can acknowledge writes alone: %j, strict %s",
-        async (some, isStrict, isKept) => {
-            const cluster = new Restart();
-            cluster.note("config", {
-                config: JSON.stringify({ synchronous_mode_strict: isStrict }),
-            });
-            cluster.note("leader", { failsafe: `{"${B}-0":"","${C}-0":""}` });
-            for (const name of some) cluster.start(name, {});
-            await cluster.pass(20);
-            expect(cluster.started).toEqual([A]);
-            expect(failsafeListOf(cluster.notes("leader"))).toEqual(isKept ? [B, C] : [B, C, A]);
-        },
-    );
-
-    test("does not take a note that cannot be read for a missing one", async () => {
-        const cluster = new Restart();
-        cluster.note("sync", { leader: `${C}-0` });
-        cluster.scene.api.before = ({ name }) => {
-            if (name === "orders-sync") throw new Error("no answer");
-            return undefined;
-        };
-        for (const name of [A, B]) cluster.start(name, {});
-        await cluster.pass(50);
-        expect(cluster.scene.api.record.elected).toBe("");
-        expect(cluster.scene.output).toContain("cannot learn who leads: no answer");
-    });
-
-    test("lets the others start when the elected member renews the lock, and not for an old lock", async () => {
-        const cluster = new Restart({ ...FORMED, elected: A });
-        cluster.note("leader", { leader: `${A}-0`, renewTime: "1" });
-        cluster.start(B, {});
-        await cluster.pass(10);
-        expect(cluster.started).toEqual([]);
-        cluster.note("leader", { renewTime: "2" });
-        await cluster.pass(2);
-        expect(cluster.started).toEqual([B]);
-    });
-
-    test.each([
-        ["is silent", {}, [B]],
-        ["replays its log", { [A]: { is: "waiting", says: { state: "starting" } } } as const, []],
-    ])("is repeated after a minute only if the elected member %s", async (_, servers, leaders) => {
-        const cluster = new Restart({ ...FORMED, elected: A });
-        cluster.servers = servers;
-        for (const name of [B, C]) cluster.start(name, {});
-        await cluster.pass(55);
-        expect(cluster.scene.api.record.elected).toBe(A);
-        await cluster.pass(35);
-        expect(cluster.started).toEqual(leaders);
-    });
-
-    test.each([
-        ["a member that was not elected", C, [B]],
-        ["only the elected member", A, []],
-    ])(
-        "after the loss of the elected member, whether another one starts beside %s",
-        async (_, running, started) => {
-            const cluster = new Restart();
-            cluster.servers = { [running]: { is: "waiting", says: { state: "start failed" } } };
-            cluster.note("config", { config: '{"synchronous_mode":"quorum"}' });
-            cluster.note("sync", { sync_standby: `${A}-0`, quorum: "0" });
-            cluster.start(B, {});
-            await cluster.pass(50);
-            expect(cluster.started).toEqual(started);
-        },
-    );
-
-    test.each([
-        ["at once if another member runs", { [B]: { is: "waiting" } } as const, 1],
-        ["after a wait if too few have answered", {}, 17],
-    ])("is left to Patroni while its notes know the timeline: %s", async (_, servers, seconds) => {
-        const cluster = new Restart();
-        cluster.servers = servers;
-        cluster.note("leader", { optime: "9" });
-        cluster.start(A, {});
-        cluster.start(C, { timeline: 2 }, seconds + 1);
-        await cluster.pass(seconds);
-        expect(cluster.started).toEqual([A]);
-        await cluster.pass(10);
-        expect(cluster.started).toEqual([A]);
-    });
-});
-
-test("an empty history file gives the data no newer timeline", async () => {
-    const cluster = new Agents();
-    const { member } = cluster.agent(A, {});
-    for (const [timeline, text] of Object.entries({ 2: "1\t0/3000000", 3: "" })) {
-        cluster.write(A, {
-            [`pg_wal/0000000${timeline}.history`]: text,
-            [`pg_wal/0000000${timeline}0000000000000003`]: "",
-        });
-    }
-    expect(await contextOf(member, cluster.network()).history.newestTimeline()).toBe("00000002");
-});
-
-describe("data of another history", () => {
-    const OTHER = { ...FORMED, timelines: { "00000002": birthOf(1) } };
-
-    test("is removed only when there is a leader to copy from", async () => {
-        const cluster = new Restart(OTHER);
-        cluster.start(B, { timeline: 2, birth: 2 });
-        await cluster.pass(30);
-        expect([cluster.commands, cluster.started]).toEqual([[], []]);
-        cluster.servers[A] = { is: "primary" };
-        await cluster.pass(2);
-        expect([cluster.commands, cluster.started]).toEqual([["rm"], [B]]);
-    });
-
-    test.each([
-        ["the leader turns out to have that history", 2],
-        ["its birth is unknown", undefined],
-    ])("stays if %s", async (_, birth) => {
-        const cluster = new Restart(OTHER);
-        cluster.start(B, { timeline: 2, birth });
-        await cluster.pass(5);
-        cluster.servers[A] = { is: "primary" };
-        cluster.scene.api.setRecord({ timelines: { "00000002": birthOf(2) } });
-        await cluster.pass(5);
-        expect(cluster.commands).toEqual([]);
-    });
-});
-
-test("a member without data waits for a leader, removes an unfinished copy, and may not run initdb", async () => {
-    const cluster = new Restart();
-    cluster.servers[B] = { is: "waiting" };
-    cluster.write(A, { PG_VERSION: "18" });
-    const { home, member } = cluster.start(A);
-    await cluster.pass(10);
-    expect(member.waiting?.reason).toBe("has no data, and waits for a leader to copy from");
-    expect(cluster.commands).toEqual([]);
-    cluster.servers[B] = { is: "primary" };
-    await cluster.pass(2);
-    expect([cluster.commands, cluster.started]).toEqual([["rm"], [A]]);
-    expect(readdirSync(`${home}/patroni`)).not.toContain("3-form.yml");
-});
-
 describe("the member that forms the cluster", () => {
-    test.each([
-        ["removes the data of an attempt that did not complete initdb", "", ["rm"], undefined],
-        ["keeps the data once Patroni has noted its identity", IDENTITY, [], IDENTITY],
-    ])("%s", async (_, initialize, commands, after) => {
-        const cluster = new Restart({ forming: A });
-        cluster.note("config", { initialize });
-        cluster.scene.mount("disk", { [`${A}/quorum-forming`]: "" });
-        const { home } = cluster.start(A, {});
-        await cluster.pass(1);
-        expect(cluster.commands).toEqual(commands);
-        expect(cluster.notes("config")["initialize"]).toBe(after);
-        expect(readdirSync(`${home}/patroni`)).toContain("3-form.yml");
+    test("runs initdb once, and starts when the job has entered it", async () => {
+        const cluster = new Agents({ forming: A, planned: [A, B, C], durability: "quorum" });
+        const agent = cluster.agent(A);
+        const hasStarted = await starts(cluster, agent);
+        expect([hasStarted(), cluster.scene.api.record.clusterId]).toEqual([false, IDENTITY]);
+        cluster.scene.api.setRecord({ forming: "", members: [A] });
+        await cluster.pass(2);
+        expect([hasStarted(), cluster.commands]).toEqual([true, ["rm", "initdb", "--single"]]);
+        expect(markerOf(agent.disk)).toEqual({
+            history: [{ number: 1, start: 0 }],
+            isPrimary: false,
+        });
     });
 
-    test("creates Quorum's account, and only then marks its data as complete", async () => {
-        const cluster = new Restart({ forming: A });
-        const { hooks, disk } = cluster.start(A);
-        await cluster.pass(1);
-        await expect(hooks["bootstrap"]!([])).rejects.toThrow("connection refused");
-        expect(existsSync(`${disk}/quorum-forming`)).toBe(true);
-        cluster.servers[A] = { is: "primary" };
-        expect(await hooks["bootstrap"]!([])).toBe(true);
-        expect(cluster.sent(/^CREATE ROLE quorum .* 'SCRAM-SHA-256\$/)).toHaveLength(1);
-        expect(cluster.sent(new RegExp(passwordOf("admin")))).toEqual([]);
-        expect(existsSync(`${disk}/quorum-forming`)).toBe(false);
+    test("begins again if it was killed before the record got the identity", async () => {
+        const cluster = new Agents({ forming: A, planned: [A, B, C], durability: "quorum" });
+        const agent = cluster.agent(A, {});
+        agent.member.disk.write("quorum-forming", "");
+        await starts(cluster, agent);
+        expect(cluster.commands).toEqual(["rm", "initdb", "--single"]);
     });
-});
 
-test("a member waits for an image that has the major version of its data", async () => {
-    const cluster = new Restart();
-    const { member } = cluster.start(A, { major: 17 });
-    await cluster.pass(5);
-    expect(member.waiting).toEqual({
-        reason: "needs PostgreSQL 17, and the image has postgres (PostgreSQL) 18.6",
-        remedy: "Name an image that has it (quorum:image)",
+    test("runs no initdb after the loss of its disk", async () => {
+        const cluster = new Agents();
+        expect([(await starts(cluster, cluster.agent(A)))(), cluster.commands]).toEqual([true, []]);
     });
 });
 
-test("a member with an empty PG_VERSION stays closed, and the others elect a leader", async () => {
-    const cluster = new Restart();
-    const [first] = [A, B, C].map((name) => cluster.start(name, {}, 1));
-    cluster.write(A, { PG_VERSION: "" });
-    await cluster.pass(30);
-    expect(cluster.started).toEqual([B]);
-    expect(first!.member.waiting?.reason).toContain("its data is damaged: PG_VERSION");
+describe("data without a marker", () => {
+    test("counts each timeline as a term, but not one of which it has only heard", async () => {
+        const cluster = new Agents(WITHOUT_TERM);
+        const agent = cluster.agent(B, { timeline: 2 });
+        cluster.write(B, { "pg_wal/00000003.history": "1\t0/10\tx\n2\t0/20\tx\n" });
+        await starts(cluster, agent);
+        expect(markerOf(agent.disk)).toMatchObject({
+            history: [
+                { number: 1, start: 0 },
+                { number: 2, start: 16 },
+            ],
+        });
+        expect(readdirSync(`${agent.disk}/pgdata/pg_wal`)).not.toContain("00000003.history");
+    });
+
+    test("gets none in a cluster that has a history, so it cannot vote with a wrong term", async () => {
+        const cluster = new Agents();
+        const agent = cluster.agent(B, { timeline: 2 });
+        expect([(await starts(cluster, agent))(), markerOf(agent.disk)]).toEqual([true, undefined]);
+    });
 });
 
-test("a start removes Patroni's pause, an empty lock file, and the rights of the group", async () => {
-    const cluster = new Restart({ ...FORMED, elected: A });
-    cluster.write(A, {
-        "patroni.dynamic.json": '{"ttl": 20, "pause": true}',
-        "postmaster.pid": "",
+test("a disk of Patroni's is untouched until the record has a durability, and keeps what people have set", async () => {
+    const cluster = new Agents({
+        ...WITHOUT_TERM,
+        durability: "",
+        addresses: {},
+        settings: "0123,work_mem",
     });
-    const data = `${cluster.start(A, {}).disk}/pgdata`;
-    await cluster.pass(1);
-    expect(readFileSync(`${data}/patroni.dynamic.json`, "utf8")).toBe('{"ttl":20}');
-    expect(existsSync(`${data}/postmaster.pid`)).toBe(false);
-    expect(statSync(data).mode & 0o777).toBe(0o700);
+    const agent = cluster.agent(B, {});
+    const parameters = {
+        max_connections: 100,
+        max_wal_senders: 20,
+        work_mem: "8MB",
+        max_wal_size: "1GB",
+        ssl: "off",
+    };
+    cluster.write(B, {
+        "patroni.dynamic.json": JSON.stringify({ postgresql: { parameters } }),
+        "postgresql.auto.conf": "jit = 'off'\n",
+        "pg_replslot/orders_a_0_0/state": "",
+        "pg_replslot/changes/state": "",
+    });
+    const files = () => readdirSync(agent.disk, { recursive: true }).sort();
+    const before = files();
+    const hasStarted = await starts(cluster, agent);
+    expect([hasStarted(), files(), cluster.scene.api.record.addresses]).toEqual([
+        false,
+        before,
+        { [B]: "10.0.0.1" },
+    ]);
+
+    cluster.scene.api.setRecord({ durability: "quorum", parameters: { max_wal_size: "204MB" } });
+    await cluster.pass(2);
+    expect(hasStarted()).toBe(true);
+    expect(readFileSync(`${agent.disk}/pgdata/postgresql.auto.conf`, "utf8")).toBe(
+        "max_wal_senders = '20'\njit = 'off'\n",
+    );
+    expect(readdirSync(`${agent.disk}/pgdata/pg_replslot`)).toEqual(["changes"]);
+    expect(files()).not.toContain("pgdata/patroni.dynamic.json");
+});
+
+test.each([
+    [{ PG_VERSION: "17\n" }, "needs PostgreSQL 17, and the image has postgres (PostgreSQL) 18.6"],
+    [{ PG_VERSION: "" }, "its data is damaged: PG_VERSION is empty or missing"],
+])("a member with %j stays closed", async (files, reason) => {
+    const cluster = new Agents();
+    const agent = cluster.agent(B, {});
+    cluster.write(B, files);
+    expect([(await starts(cluster, agent))(), cluster.commands]).toEqual([false, []]);
+    expect(agent.member.waiting!.reason).toContain(reason);
+});
+
+test("the lock file of the previous container is removed, and the group loses its rights", async () => {
+    const cluster = new Agents();
+    const agent = cluster.agent(B, {});
+    cluster.write(B, { "postmaster.pid": "7\n" });
+    chmodSync(`${agent.disk}/pgdata`, 0o2770);
+    await starts(cluster, agent);
+    agent.context.data.prepareStart();
+    expect(existsSync(`${agent.disk}/pgdata/postmaster.pid`)).toBe(false);
+    expect(statSync(`${agent.disk}/pgdata`).mode & 0o777).toBe(0o700);
 });

@@ -5,19 +5,16 @@ import { readdirSync, renameSync, rmSync } from "node:fs";
 import { dirname } from "node:path";
 import type { Pod } from "../../../../pod/pod";
 import { CommandError } from "../../../../pod/runner";
-import { openFolder, readTextIfAny, writeShared } from "../../../../pod/shared-files";
-import { type PatroniSettings, programsOf } from "../plans";
+import { openFolder, readTextIfAny } from "../../../../pod/shared-files";
+import { programsOf } from "../plans";
 
 /** Time limits, in seconds. */
 const PROGRAM_SECONDS = 30;
-const STOP_SECONDS = 60;
+
 const REMOVAL_SECONDS = 3600;
 
 /** pg_basebackup writes this file last, so data without it is an incomplete copy. */
 const CONTROL_FILE = "global/pg_control";
-/** Patroni's copy of its settings. It recreates lost ConfigMaps from it. */
-const SETTINGS_FILE = "patroni.dynamic.json";
-
 export interface Programs {
     readonly folder: string;
     /** As `postgres --version` prints it. */
@@ -61,15 +58,6 @@ export class DataDirectory {
     /** The text of a file; empty if it is missing. */
     public read(file: string): string {
         return readTextIfAny(`${this.path}/${file}`);
-    }
-
-    /** Patroni's settings as it has last seen them; none while it writes the file. */
-    public get settings(): PatroniSettings {
-        try {
-            return JSON.parse(this.read(SETTINGS_FILE)) as PatroniSettings;
-        } catch {
-            return {};
-        }
     }
 
     /** The control file goes first, so what an interrupted removal leaves does not count as data. */
@@ -128,8 +116,12 @@ export class DataDirectory {
         ];
     }
 
-    public async run(command: readonly string[], seconds = PROGRAM_SECONDS): Promise<string> {
-        return (await this.pod.tools()).run(command, { seconds });
+    public async run(
+        command: readonly string[],
+        seconds = PROGRAM_SECONDS,
+        input = "",
+    ): Promise<string> {
+        return (await this.pod.tools()).run(command, { seconds, input });
     }
 
     /** The values of the control file, by the names that pg_controldata prints. */
@@ -142,21 +134,14 @@ export class DataDirectory {
         };
     }
 
-    /**
-     * A fast stop: the server disconnects clients and writes a checkpoint. pg_ctl fails if no server runs, or if the stop takes too long.
-     */
-    public async stopServer(): Promise<void> {
-        const options = [`--pgdata=${this.path}`, "--mode=fast", `--timeout=${STOP_SECONDS}`];
-        const command = await this.command("pg_ctl", "stop", ...options);
-        await this.run(command, STOP_SECONDS + PROGRAM_SECONDS).catch(ifProgramFailed);
+    /** The identity of the cluster to which the data belongs. */
+    public async clusterId(): Promise<string> {
+        return (await this.control())("Database system identifier");
     }
 
     /** Removes what would keep the server from starting. No server may run. */
     public prepareStart(): void {
         if (!existsSync(this.path)) return;
-        // After a removal of the whole database, the settings still have Patroni's pause (stop.ts).
-        const { pause, ...others } = this.settings;
-        if (pause) writeShared(`${this.path}/${SETTINGS_FILE}`, JSON.stringify(others));
         // PostgreSQL refuses a data directory that its group may write to, as the kubelet makes it for fsGroup.
         const folder = openFolder(this.path);
         if (fstatSync(folder).uid === process.getuid?.()) fchmodSync(folder, 0o700);

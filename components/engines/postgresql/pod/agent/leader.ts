@@ -1,20 +1,19 @@
-// The regular work of the member that leads: passwords, reserved connections, the pooler, a full disk, and lost slots.
+// The regular work of the member that leads: passwords, reserved connections, the pooler, and a full disk.
 
 import { existsSync, readFileSync } from "node:fs";
-import { podOf } from "../../../../plan/names";
+
 import { type Log, messageOf } from "../../../../pod/log";
-import { type ClusterRecord, without } from "../../../../pod/record";
+import type { ClusterRecord } from "../../../../pod/record";
 import { ADMIN, HIDE_ALL_STATEMENTS, verifierOf } from "../accounts";
 import type { Traffic } from "../pooler";
 import { quoteName } from "../sql";
 import type { Context } from "./context";
+import type { Handover } from "./handover";
+import { ROUTING_SECONDS } from "./server/rounds";
 
 /** The seconds between two rounds. The pause of a pooler during a handover is shorter. */
-export const LEADER_SECONDS = 10;
+const LEADER_SECONDS = 10;
 const STATEMENT_SECONDS = 30;
-
-const DROP_LOST_SLOTS = `SELECT pg_drop_replication_slot(slot_name) FROM pg_replication_slots
-    WHERE wal_status = 'lost' AND NOT active AND slot_name = ANY($1)`;
 
 /** The archive moves its slot as `replication`, and a former primary needs `rewind`. Both are ordinary connections. */
 const WITHOUT_RESERVE = `SELECT rolname AS name FROM pg_roles
@@ -26,17 +25,34 @@ export class Leader {
     private given = "";
     private paused: readonly Traffic[] = [];
 
-    public constructor(private readonly context: Context) {}
+    private lookedAt: number | undefined;
+
+    public constructor(
+        private readonly context: Context,
+        private readonly handover: Handover,
+    ) {}
 
     /** A step that fails does not keep the next one from running. */
-    public async round(record: ClusterRecord, say: Log): Promise<void> {
+    public async round(say: Log): Promise<void> {
+        const { member, clock } = this.context;
+        if (this.lookedAt === undefined) void this.resumePooler();
+        else if (clock.now() < this.lookedAt + LEADER_SECONDS) return;
+        this.lookedAt = clock.now();
+        const { record } = member;
         const failed = (error: unknown) => say(messageOf(error));
         await this.givePasswords(record).catch(failed);
         // After a major upgrade, the pooler stays paused while a database takes no clients.
         if (!record.upgrade?.isClosed) await this.endForgottenPause().catch(failed);
-        await this.handOverIfFull(record).catch(failed);
-        await this.dropLostSlots(record).catch(failed);
         await this.reserveConnections().catch(failed);
+        // Writes would fail soon, and there is still room for a clean stop. If no replica's disk has room, it leads until writes fail.
+        if (record.full.includes(member.name)) await this.handover.request().catch(failed);
+    }
+
+    private async resumePooler(): Promise<void> {
+        const { member, pooler, clock } = this.context;
+        await clock.sleep(ROUTING_SECONDS);
+        // A closed database would refuse the clients that wait. They are resumed when it opens (upgrade/index.ts).
+        if (!member.record.upgrade?.isClosed) await pooler.resume("writes");
     }
 
     /**
@@ -74,7 +90,7 @@ export class Leader {
         );
     }
 
-    /** Patroni creates these accounts without the right to connect while applications hold every connection. */
+    /** In the data of earlier releases, these accounts cannot connect while applications hold every connection. */
     public async reserveConnections(): Promise<void> {
         const { server } = this.context;
         const roles = await server.rows<{ name: string }>(WITHOUT_RESERVE);
@@ -100,38 +116,5 @@ export class Leader {
                 this.paused = [...this.paused, traffic];
             }
         }
-    }
-
-    /**
-     * Writes would fail soon, and there is still room for a clean stop. If no follower's disk has room, this member leads until writes
-     * fail.
-     */
-    private async handOverIfFull(record: ClusterRecord): Promise<void> {
-        const { member, members, pooler, dcs } = this.context;
-        if (!record.full.includes(member.name)) return;
-        const view = await members.view(record);
-        // Writes would wait until the next leader has replayed its backlog.
-        const candidates = without(view.takingPart, ...record.full).sort(
-            (one, other) => Number(view.hasBacklog(one)) - Number(view.hasBacklog(other)),
-        );
-        for (const next of candidates) {
-            member.log(`the disk of ${member.name} is full: it hands over to ${next}`);
-            await pooler.pause("writes");
-            await members.switchOver(member.name, next);
-            // The next leader resumes the pooler. If the API server does not answer, this member leads until the next round.
-            const lock = await dcs.read("leader").catch(() => undefined);
-            if (lock && lock.leader !== podOf(member.name)) return;
-            await pooler.resume("writes");
-            if (!lock) return;
-        }
-    }
-
-    /**
-     * A replica cannot stream through a slot that has lost its WAL, not even after a new copy. Patroni recreates a missing slot, but drops
-     * a lost one only from 4.1.4 on (https://github.com/patroni/patroni/pull/3659). It names each slot after a pod.
-     */
-    private async dropLostSlots({ members }: ClusterRecord): Promise<void> {
-        const slots = members.map((member) => podOf(member).replaceAll("-", "_"));
-        await this.context.server.rows(DROP_LOST_SLOTS, slots);
     }
 }

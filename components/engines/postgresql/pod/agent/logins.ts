@@ -3,7 +3,7 @@
 import { addOnServices } from "../../../../plan/names";
 import { ATTEMPT_SECONDS, type LoginVerbs, ownServices } from "../../../../pod/agent/logins";
 import type { Pod } from "../../../../pod/pod";
-import { networkOf, withSession } from "../network";
+import { NETWORK, withSession } from "../network";
 import { Pooler } from "../pooler";
 import { openSession, WRONG_PASSWORD } from "../session";
 
@@ -20,9 +20,8 @@ interface ServerError {
 }
 
 export function loginVerbs(pod: Pod): LoginVerbs {
-    const network = networkOf(pod);
     const { writes, reads } = addOnServices(pod.cluster).pooler;
-    const pooler = new Pooler(pod, network);
+    const pooler = new Pooler(pod, NETWORK);
     return {
         services: async () => [
             ...ownServices(pod.cluster),
@@ -36,7 +35,7 @@ export function loginVerbs(pod: Pod): LoginVerbs {
             const server = { host, authority: pod.certificate("ca.crt"), seconds: ATTEMPT_SECONDS };
             const login = { to: "member", ...server, ...account } as const;
             // Quorum's own logins wait for a free connection. This one must show the refusal.
-            return withSession({ ...network, open: openSession }, login, (session) =>
+            return withSession({ ...NETWORK, open: openSession }, login, (session) =>
                 session.rows("SELECT 1"),
             );
         },

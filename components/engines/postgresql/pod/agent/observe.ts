@@ -1,9 +1,9 @@
-// What this member reports about its server. At rest that is one query; Patroni is asked only when the server does not answer.
+// What this member reports about its server. At rest that is one query.
 
-import { podOf } from "../../../../plan/names";
-import { commandIn, memberCommand } from "../../../../pod/agent/obstacles";
+import { memberCommand } from "../../../../pod/agent/obstacles";
 import type { Observation, Problem } from "../../../../pod/report";
-import { MAX_LAG_BYTES, MAX_LAG_MB, type PatroniSettings } from "../plans";
+import { neededAmong } from "../leadership/rules";
+import { MAX_LAG_BYTES, MAX_LAG_MB } from "../plans";
 import type { Context } from "./context";
 
 export interface ServerState {
@@ -37,49 +37,48 @@ const STATE = `SELECT pg_is_in_recovery() AS "isReplica", split_part(current_set
         FROM pg_stat_archiver WHERE last_failed_time > coalesce(last_archived_time, '-infinity')
         AND (current_setting('archive_mode') = 'always' OR current_setting('archive_mode') = 'on' AND NOT pg_is_in_recovery())) AS archive`;
 
-/** Patroni's states of a server that needs a person (patroni/postgresql/misc.py). */
-const BROKEN = /failed|crashed/;
+/** The code of a login at a server that starts or stops. */
+const CANNOT_CONNECT_NOW = "57P03";
 
-/** @param isRefused whether this member was refused a promotion lately. */
-export async function observe(context: Context, isRefused: boolean): Promise<Observation> {
-    const { member, members, server, data } = context;
-    const { settings } = data;
-    const common = {
-        quorum: quorumOf(settings),
-        needsManualFailover: settings.pause ? (true as const) : undefined,
-    };
-    const problems = clusterProblems(context, settings);
+export async function observe(context: Context, hasFailedToStart: boolean): Promise<Observation> {
+    const { member, server } = context;
+    const { durability, members } = member.record;
+    const quorum = durability === "quorum" ? neededAmong(members) + 1 : 1;
     try {
         const state = await server.row<ServerState>(STATE);
-        const part = state.isReplica ? ofReplica(context, state) : ofPrimary(state);
-        problems.push(...serverProblems(context, state));
-        if (state.isReplica && !part.counts && isRefused) problems.push(noLeader(member.name));
-        return { ...common, ...part, version: state.version, problems };
+        const part = state.isReplica ? ofReplica(context, state) : ofPrimary(context, state);
+        return {
+            quorum,
+            ...part,
+            version: state.version,
+            problems: serverProblems(context, state),
+        };
     } catch (error) {
-        const status = await members.statusOf(member.name);
-        if (!status || status.state === "running") throw error;
-        if (BROKEN.test(status.state)) problems.push(broken(context, status.state));
-        const unready =
-            member.record.copying === member.name
-                ? "it could not follow the leader, and is copied again"
-                : `its server is in the state "${status.state}"`;
-        return { ...common, acceptsWrites: false, counts: false, unready, problems };
+        const unready = hasFailedToStart ? "its server does not start" : whyDown(context, error);
+        if (unready === undefined) throw error;
+        const problems = hasFailedToStart ? [broken(context)] : [];
+        return { quorum, acceptsWrites: false, counts: false, unready, problems };
     }
 }
 
-/** One of Patroni's settings as `patronictl edit-config --set` takes it. */
-export const settingText = (value: unknown = false): string =>
-    typeof value === "boolean" ? (value ? "on" : "off") : `${value as string | number}`;
-
-/** With quorum commit a failover needs the votes of a majority (votes.ts): the primary and as many members as confirm a write. */
-const quorumOf = (settings: PatroniSettings): number =>
-    settings.synchronous_mode_strict && settingText(settings.synchronous_mode) !== "off"
-        ? (settings.synchronous_node_count ?? 1) + 1
-        : 1;
+function whyDown({ rounds: { seen, step } }: Context, error: unknown): string | undefined {
+    if (step?.do === "copy") return `it copies the data of ${step.primary}`;
+    if (step?.do === "rewind") return `it is rewound to the data of ${step.primary}`;
+    if (seen && !seen.marker) return "it has no data, and waits for a primary to copy from";
+    if ((error as { code?: string }).code === CANNOT_CONNECT_NOW)
+        return "its server starts or stops";
+    return seen?.server.is === "stopped" ? "its server is about to start" : undefined;
+}
 
 type RolePart = Omit<Observation, "quorum">;
 
-function ofPrimary({ standbyNames, confirming }: ServerState): RolePart {
+function ofPrimary({ member }: Context, { standbyNames, confirming }: ServerState): RolePart {
+    if (![member.name, ""].includes(member.record.primary))
+        return {
+            acceptsWrites: false,
+            counts: false,
+            unready: `${member.record.primary} has replaced it as the primary`,
+        };
     const needed =
         standbyNames === "" ? 0 : Number(/^(?:ANY )?(\d+) *\(/.exec(standbyNames)?.[1] ?? 1);
     return { role: "primary", acceptsWrites: confirming >= needed, counts: true };
@@ -103,32 +102,6 @@ function ofReplica(
     };
 }
 
-export const CONTAINER = "postgresql";
-
-/** The command line that runs `patronictl` in this member. */
-export function patronictl(
-    { member }: Pick<Context, "member">,
-    command: string,
-    ...args: string[]
-) {
-    const options = ["--config-file", `${member.plan.own.home}/patroni`];
-    const words = [...options, command, member.pod.cluster.name, ...args];
-    return commandIn(member, CONTAINER, "patronictl", ...words);
-}
-
-function clusterProblems(context: Context, { pause }: PatroniSettings): Problem[] {
-    const { name, record } = context.member;
-    const paused: Problem = {
-        what: `Patroni is paused on ${name}, so it replaces no lost primary`,
-        remedy:
-            record.closing === ""
-                ? patronictl(context, "resume")
-                : "Open the database again: pulumi up",
-        forbidsRestart: true,
-    };
-    return pause ? [paused] : [];
-}
-
 function serverProblems(context: Context, { archive, pending }: ServerState): Problem[] {
     const { name } = context.member;
     const problems: Problem[] = [];
@@ -141,21 +114,13 @@ function serverProblems(context: Context, { archive, pending }: ServerState): Pr
     if (pending) {
         problems.push({
             what: `settings of ${name} wait for a restart of its server: ${pending}`,
-            remedy: `Unless pulumi up is running: ${patronictl(context, "restart", podOf(name), "--force")}`,
+            remedy: `Unless pulumi up is running: ${memberCommand(context.member, "restart")}`,
         });
     }
     return problems;
 }
 
-const noLeader = (name: string): Problem => ({
-    what: `${name} is not promoted, because members that are away may have acknowledged writes that it lacks`,
-    remedy: "Bring a lost member back with its disk. If none can come back, change quorum:membershipTimeout and run pulumi up, which says how to give these writes up. If no member is lost, delete the pod of this member",
+const broken = ({ member }: Context): Problem => ({
+    what: `the server of ${member.name} does not start`,
+    remedy: `Its log says why: ${memberCommand(member, "logs")}`,
 });
-
-function broken(context: Context, state: string): Problem {
-    const { name } = context.member;
-    return {
-        what: `the server of ${name} does not run (${state})`,
-        remedy: `Its log says why: ${memberCommand(context.member, "logs")}`,
-    };
-}

@@ -13,11 +13,14 @@ import {
 import { messageOf } from "../../../../pod/log";
 import type { Observation } from "../../../../pod/report";
 import { isOfOtherPassword } from "../accounts";
-import { dataDirectoryOn, type PatroniSettings } from "../plans";
+import { leadershipOf } from "../leadership/record";
+import { dataDirectoryOn } from "../plans";
 import type { Session } from "../session";
 import { quoteName, quoteString, TOO_MANY_CONNECTIONS } from "../sql";
 import type { Context } from "./context";
-import { CONTAINER, patronictl, RECEIVER_HANGS, settingText } from "./observe";
+import { RECEIVER_HANGS } from "./observe";
+
+const CONTAINER = "postgresql";
 
 const READ_ONLY = "default_transaction_read_only";
 /** In a rotation, the kubelet may take two minutes to mount the passwords that the server already has. */
@@ -33,17 +36,17 @@ export interface Findings {
     readonly holder: string | null;
     /** The oldest statement whose commit waits for replicas. */
     readonly commit: string | null;
-    /** The settings that let the server acknowledge writes that it can lose, and who has set each. */
-    readonly unsafe: Readonly<Record<string, "ALTER SYSTEM" | "Patroni's configuration">> | null;
+    /** The settings by which ALTER SYSTEM lets the server acknowledge writes that it can lose. */
+    readonly unsafe: readonly string[] | null;
     /** The process of a WAL receiver that hangs. */
     readonly receiver: number | null;
-    /** The logical slots whose changes the server has given up. */
+    /** The logical slots whose changes the server has given up, and those of the record that it lacks. */
     readonly lostSlots: readonly string[] | null;
     /** What the server stores of the passwords of {@link LOGINS}. */
     readonly verifiers: Readonly<Record<string, string | null>> | null;
 }
 
-/** `$1` is the name of the application's database and role. The ranks are the precedence of PostgreSQL's defaults. */
+/** `$1` is the name of the application's database and role, and `$2` has the record's slots. The ranks are the precedence of PostgreSQL's defaults. */
 const FINDINGS = `SELECT (SELECT CASE WHEN value::bool THEN origin END FROM (
         SELECT (setrole = 0)::int * 2 + (setdatabase = 0)::int + 1 AS rank, split_part(entry, '=', 2) AS value,
             CASE WHEN setrole <> 0 AND setdatabase <> 0 THEN 'role in database' WHEN setrole <> 0 THEN 'role'
@@ -60,16 +63,16 @@ const FINDINGS = `SELECT (SELECT CASE WHEN value::bool THEN origin END FROM (
     (SELECT mode() WITHIN GROUP (ORDER BY usename) FROM pg_stat_activity WHERE backend_type = 'client backend' AND usename <> 'postgres') AS holder,
     (SELECT concat_ws(' ', pid, query_start) FROM pg_stat_activity WHERE wait_event = 'SyncRep' AND query_start < now() - interval '1 s'
         ORDER BY query_start LIMIT 1) AS commit,
-    (SELECT json_object_agg(name, CASE WHEN sourcefile LIKE '%.auto.conf' THEN 'ALTER SYSTEM' ELSE 'Patroni''s configuration' END)
-        FROM pg_settings WHERE source = 'configuration file' AND (name = 'synchronous_standby_names' AND sourcefile LIKE '%.auto.conf'
+    (SELECT json_agg(name) FROM pg_settings WHERE sourcefile LIKE '%.auto.conf' AND (name = 'synchronous_standby_names'
         OR name IN ('synchronous_commit', 'fsync', 'full_page_writes') AND setting IN ('off', 'local'))) AS unsafe,
     (SELECT pid FROM pg_stat_wal_receiver WHERE status = 'streaming' AND ${RECEIVER_HANGS}) AS receiver,
-    (SELECT json_agg(slot_name) FROM pg_replication_slots WHERE slot_type = 'logical' AND invalidation_reason IS NOT NULL) AS "lostSlots",
+    (SELECT json_agg(slot_name) FROM pg_replication_slots FULL JOIN unnest($2::name[]) AS slot_name USING (slot_name)
+        WHERE slot_type IS NULL OR slot_type = 'logical' AND invalidation_reason IS NOT NULL) AS "lostSlots",
     (SELECT json_object_agg(rolname, rolpassword) FROM pg_authid WHERE rolname IN ('${Object.keys(LOGINS).join("', '")}')) AS verifiers`;
 
 /** It asks in a new session: the agent's own goes on working while the postmaster starts no other. */
 export async function obstacles(
-    { member, server, data }: Context,
+    { member, server }: Context,
     seen: Observation,
 ): Promise<Obstacle[]> {
     let session: Session;
@@ -80,32 +83,9 @@ export async function obstacles(
         return [isFull ? noConnections(member, { hasPooler: true }) : noSessions(member, error)];
     }
     const [findings] = await session
-        .rows<Findings>(FINDINGS, member.pod.cluster.database)
+        .rows<Findings>(FINDINGS, member.pod.cluster.database, member.record.slots)
         .finally(() => session.end());
-    const edited = seen.role === "primary" ? changedDurability(member, data.settings) : [];
-    return [...edited, ...obstaclesIn(findings!, member, seen)];
-}
-
-const editing = (member: Context["member"], option: "--set" | "--pg", change: string): string =>
-    `Set it back: ${patronictl({ member }, "edit-config", "--force", option, change)}`;
-
-/** Patroni's settings that a person has changed. An update sets them back only if its membership job has another reason to run. */
-export function changedDurability(
-    member: Context["member"],
-    settings: PatroniSettings,
-): Obstacle[] {
-    return Object.entries(settings.quorum_durability ?? {})
-        .map(([key, value]) => ({
-            key,
-            is: settingText(settings[key]),
-            wanted: settingText(value),
-        }))
-        .filter(({ is, wanted }) => is !== wanted)
-        .map(({ key, is, wanted }) => ({
-            key,
-            what: `quorum:durability does not hold, because Patroni's ${key} was changed to ${is}`,
-            remedy: editing(member, "--set", `${key}=${wanted}`),
-        }));
+    return obstaclesIn(findings!, member, seen);
 }
 
 const run = (member: Member, ...statements: string[]): string =>
@@ -134,7 +114,7 @@ export function obstaclesIn(
         found.push({
             key: "unconfirmed",
             what: `writes hang on ${name}, because too few replicas confirm them`,
-            remedy: "Bring a replica back. Or set quorum:durability to async, which risks the last writes of a lost primary",
+            remedy: "Bring a replica back. Or set quorum:durability to preferred, with which new writes are on one disk only",
         });
     }
     // A replica that confirms nothing loses its stream. So these commits wait for more, or replicas are slow.
@@ -145,14 +125,19 @@ export function obstaclesIn(
             remedy: `With synchronous_commit=remote_apply they wait for the replay, which a long query on a replica can delay. This shows how far each replica is: ${run(member, "SELECT application_name, sent_lsn, flush_lsn, replay_lsn FROM pg_stat_replication")}`,
         });
     }
-    for (const [setting, by] of Object.entries(findings.unsafe ?? {})) {
+    for (const setting of findings.unsafe ?? []) {
         found.push({
             key: setting,
-            what: `acknowledged writes can be lost, because ${by} has set ${setting} on ${name}`,
-            remedy:
-                by === "ALTER SYSTEM"
-                    ? resetting(member, setting)
-                    : editing(member, "--pg", `${setting}=null`),
+            what: `acknowledged writes can be lost, because ALTER SYSTEM has set ${setting} on ${name}`,
+            remedy: resetting(member, setting),
+        });
+    }
+    const { primary, suspecting, votes } = leadershipOf(member.record);
+    if (seen.role === "replica" && (votes ?? suspecting.includes(name))) {
+        found.push({
+            key: "election",
+            what: `${name} misses ${primary || "a primary"} and is not promoted, because members that are away may have acknowledged writes that it lacks`,
+            remedy: "Bring a lost member back with its disk. If none can come back, change quorum:membershipTimeout and run pulumi up, which says how to give these writes up. If no member is lost, check the network between them",
         });
     }
     if (findings.receiver !== null) {
@@ -183,7 +168,7 @@ export function obstaclesIn(
 }
 
 function remedyOfReadOnly(member: Member, origin: NonNullable<Findings["readOnlyBy"]>): string {
-    if (origin === "file") return "Remove it from quorum:settings, or from Patroni's configuration";
+    if (origin === "file") return "Remove it from quorum:settings";
     if (origin === "system") return resetting(member, READ_ONLY);
     const application = quoteName(member.pod.cluster.database);
     const object = {

@@ -1,7 +1,7 @@
 // The server in this pod, as its superuser. The login is by the socket and needs no password: the kernel tells the server the user id of
 // the agent, which is the server's own in every container of the pod (pg_hba, `peer`).
 
-import { type Network, runEach, withSession } from "../network";
+import { type Network, runEach, SharedSession, withSession } from "../network";
 import { type Login, namesOf, type Session } from "../session";
 import { DEFAULT_ACCESS_OPTIONS, SUPERUSER_OPTIONS } from "../session-options";
 
@@ -9,27 +9,16 @@ const QUERY_SECONDS = 5;
 const CATALOGUE_SECONDS = 120;
 
 export class OwnServer {
-    private session: Session | undefined;
-    private last: Promise<unknown> = Promise.resolve();
+    private readonly shared = new SharedSession(() => this.network.open(this.login(QUERY_SECONDS)));
 
     public constructor(
         private readonly network: Network,
         private readonly sockets: string,
     ) {}
 
-    /** Runs a short query. All of them share one connection, because each new one costs the server a process. */
+    /** Runs a short query. */
     public rows<Row extends object>(text: string, ...values: unknown[]): Promise<Row[]> {
-        const query = async () => {
-            try {
-                this.session ??= await this.network.open(this.login(QUERY_SECONDS));
-                return await this.session.rows<Row>(text, ...values);
-            } catch (error) {
-                this.session?.end();
-                this.session = undefined;
-                throw error;
-            }
-        };
-        return (this.last = this.last.then(query, query));
+        return this.shared.rows(text, ...values);
     }
 
     public async row<Row extends object>(text: string): Promise<Row> {
@@ -39,6 +28,13 @@ export class OwnServer {
     public async isInRecovery(): Promise<boolean> {
         return (await this.row<{ recovers: boolean }>("SELECT pg_is_in_recovery() AS recovers"))
             .recovers;
+    }
+
+    public answers(): Promise<boolean> {
+        return this.isInRecovery().then(
+            () => true,
+            () => false,
+        );
     }
 
     /** Runs statements in a session of their own, each with a time limit. */

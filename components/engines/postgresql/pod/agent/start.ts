@@ -1,49 +1,84 @@
-// The start of the server's container: the member waits until it may start, writes Patroni's configuration, and names the command.
+// The start of the server's container: the member waits until it may take part, and forms the cluster if that is its task. The rounds
+// start the server afterwards (supervisor.ts).
 //
-// Patroni may run initdb under three conditions: the membership job has named this member, the cluster record has no cluster yet, and the
-// disk has no data, except from an interrupted attempt. So a cluster is never formed twice:
-// - If the first member lost its disk while the others are away, it waits for a leader and copies its data.
-// - If Patroni's own ConfigMaps are lost, a member with data recreates them, with the settings that are kept beside the data.
+// initdb runs under three conditions: the membership job has named this member, the cluster record has no cluster yet, and the disk has no
+// data, except from an interrupted attempt. So a cluster is never formed twice.
 
 import { rmSync } from "node:fs";
-import { awaitAdmission, checkOwner, UNFINISHED } from "../../../../pod/agent/admission";
+import { awaitAdmission, checkOwner } from "../../../../pod/agent/admission";
 import type { DataVerbs } from "../../../../pod/agent/verbs";
 import type { ClusterRecord } from "../../../../pod/record";
 import { givesCopy } from "../../../../pod/stops";
-import { adminCreation } from "../accounts";
-import { SQL_PORT } from "../plans";
+import { accountsCreation } from "../accounts";
+import { isOfPatroni, leadershipOf } from "../leadership/record";
+import { INITDB_OPTIONS, SQL_PORT } from "../plans";
 import { standingAt } from "../standing";
-import { writeConfiguration } from "./configuration";
 import type { Context } from "./context";
 import { MissingPrograms, type Programs } from "./data-directory";
-import { awaitElection } from "./election";
+import { markForeignData } from "./foreign-data";
+import { removeMarker } from "./server/marker";
 import type { Upgrades } from "./upgrade";
 
-const STATEMENT_SECONDS = 60;
+const FORMING_SECONDS = 300;
 
 export async function start(context: Context, upgrades: Upgrades): Promise<string[]> {
-    const { member, data } = context;
-    const isUpgraded = await upgrades.beforeStart();
+    const { member, data, exclusively } = context;
+    // A round of the previous container has ended by then. Its server's process ID may belong to another process now.
+    await exclusively(() => Promise.resolve());
+    for (const lock of [
+        `${data.path}/postmaster.pid`,
+        `${member.plan.own.sockets}/.s.PGSQL.${SQL_PORT}.lock`,
+    ])
+        rmSync(lock, { force: true });
+    await awaitCarryOver(context);
+    await upgrades.beforeStart();
     await checkOwner(member);
-    if (data.isComplete) await awaitPrograms(context);
-    const { forms, record } = await awaitAdmission(member, diskVerbs(context));
-    if (!forms) await leaveOtherHistory(context, record);
-    if (!forms && !isUpgraded && data.isComplete) await awaitElection(context);
+    await awaitPrograms(context);
+    let admitted = await awaitAdmission(member, diskVerbs(context));
+    for (; admitted.forms; admitted = await awaitAdmission(member, diskVerbs(context)))
+        await form(context, admitted.record);
+    await markForeignData(context, admitted.record);
     // Again, because the disk may have been emptied.
-    const { folder, version } = await awaitPrograms(context);
-    const configuration = await writeConfiguration(context, folder, forms);
-    data.prepareStart();
-    rmSync(`${member.plan.own.sockets}/.s.PGSQL.${SQL_PORT}.lock`, { force: true });
-    member.log(`${member.name} starts with ${version}${forms ? ", and forms the cluster" : ""}`);
-    return ["bash", "-c", 'PATH=$0:$PATH exec patroni "$1"', folder, configuration];
+    member.log(`${member.name} starts with ${(await awaitPrograms(context)).version}`);
+    return ["bash", `${member.pod.paths.scripts}/serve.sh`, data.path];
 }
 
-/** Patroni's `post_bootstrap`: runs after initdb, on the member that forms the cluster. */
-export async function completeForming({ member, server }: Context): Promise<true> {
-    await server.run(STATEMENT_SECONDS, adminCreation(member.pod.password("admin-password")));
-    // If the mark of incomplete data stayed, a later cluster that adopts the disk would delete the data.
-    member.disk.remove(UNFINISHED);
-    return true;
+/** While Patroni may run on another member, this one changes nothing on its disk. Its address tells the job that it is there. */
+async function awaitCarryOver({ member }: Context): Promise<void> {
+    if (!isOfPatroni(await member.readRecord())) return;
+    await member.changeRecord(({ addresses }) => ({
+        addresses: { ...addresses, [member.name]: member.ip },
+    }));
+    while (isOfPatroni(await member.readRecord()))
+        await member.waitBecause("waits until no member runs Patroni any more");
+}
+
+/** The membership job enters this member when the record has the cluster's identity. */
+async function form({ member, data, local, clock }: Context, record: ClusterRecord): Promise<void> {
+    if (data.isComplete && record.clusterId !== "" && record.clusterId === (await data.clusterId()))
+        return clock.sleep(0.1);
+    member.log(`${member.name} forms the cluster`);
+    removeMarker(local);
+    await data.remove();
+    const options = [
+        `--pgdata=${data.path}`,
+        "--username=postgres",
+        "--auth=peer",
+        ...INITDB_OPTIONS,
+    ];
+    await data.run(await data.command("initdb", ...options), FORMING_SECONDS);
+    const accounts = accountsCreation((account) => member.pod.password(`${account}-password`));
+    const alone = await data.command(
+        "postgres",
+        "--single",
+        "-D",
+        data.path,
+        "--exit_on_error=on",
+        "postgres",
+    );
+    await data.run(alone, FORMING_SECONDS, accounts.map((statement) => `${statement}\n`).join(""));
+    const clusterId = await data.clusterId();
+    await member.changeRecord(({ forming }) => (forming === member.name ? { clusterId } : {}));
 }
 
 async function awaitPrograms({ member, data }: Context): Promise<Programs> {
@@ -58,51 +93,17 @@ async function awaitPrograms({ member, data }: Context): Promise<Programs> {
     }
 }
 
-const diskVerbs = ({ member, members, data, dcs }: Context): DataVerbs => ({
+const diskVerbs = ({ member, members, data, local }: Context): DataVerbs => ({
     hasData: () => Promise.resolve(data.isComplete),
-    emptyDisk: () => data.remove(),
+    emptyDisk: () => data.remove().then(() => removeMarker(local)),
     hasPrimary: async (record) => (await members.view(record)).leader !== undefined,
-    clusterOfData: async () => (await data.control())("Database system identifier"),
-    resumeForming: async () => {
-        const { initialize = "" } = await dcs.read("config");
-        if (/^\d{10,}$/.test(initialize)) return true;
-        await data.remove();
-        // Patroni runs no initdb while the key exists, and only the process that has set the key removes it.
-        await dcs.change("config", { initialize: null });
-        return true;
-    },
+    clusterOfData: () => data.clusterId(),
+    // Only new members wait for one another. Writes or an election may depend on the others.
     mayCopy: async (record) => {
-        // Patroni would also copy from a replica that has only taken the lock. This member would then vote for it (promotion.ts).
-        const { leader } = await members.view(record);
-        if (leader === undefined) {
-            await member.waitBecause("has no data, and waits for a leader to copy from");
-            return false;
-        }
-        if (givesCopy(await standingAt(members)(leader).catch(() => undefined))) {
-            await member.waitBecause(`waits until ${leader} has given its present copy`);
-            return false;
-        }
-        if (data.list().length > 0) {
-            member.log(`${member.name} removes an unfinished copy of the data`);
-            await data.remove();
-        }
-        return true;
+        const { primary, isServing } = leadershipOf(record);
+        if (!isServing || record.members.includes(member.name)) return true;
+        if (!givesCopy(await standingAt(members)(primary).catch(() => undefined))) return true;
+        await member.waitBecause(`waits until ${primary} has given its present copy`);
+        return false;
     },
 });
-
-/** Removes data that has left the cluster's history, as soon as there is a leader to copy from. Until then, the member waits. */
-async function leaveOtherHistory(context: Context, admitted: ClusterRecord): Promise<void> {
-    const { member, members, history, data } = context;
-    if (!(await history.differsFrom(admitted.timelines))) return;
-    while ((await members.view(await member.readRecord())).leader === undefined) {
-        await member.waitBecause(
-            "has data of another history with the same timeline number, and waits for a leader to copy from",
-        );
-    }
-    // That leader may have this member's history.
-    if (!(await history.differsFrom((await member.readRecord()).timelines))) return;
-    member.log(
-        `${member.name} removes its data, which has left the cluster's history: it is copied again from the leader`,
-    );
-    await data.remove();
-}

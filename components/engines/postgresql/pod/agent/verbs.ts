@@ -1,34 +1,30 @@
-// The verbs of PostgreSQL's agent. Patroni runs the server and elects the leader. The agent decides when Patroni may start and promote, and
-// does what Patroni does not.
+// The verbs of PostgreSQL's agent, and its loops. ../leadership/README.md says how the agents choose the primary.
 
-import { fullDiskNews, spaceOf } from "../../../../pod/agent/disk";
+import { DISK_SECONDS, fullDiskNews, spaceOf } from "../../../../pod/agent/disk";
 import { every } from "../../../../pod/agent/loops";
 import type { Member } from "../../../../pod/agent/member";
 import type { AgentVerbs } from "../../../../pod/agent/verbs";
-import { messageOf } from "../../../../pod/log";
 import { within } from "../../../../pod/wait";
 import type { Network } from "../network";
 import type { AgentPart } from "../plans";
 import { standingAt, standingOf } from "../standing";
-import { reloadIfChanged } from "./configuration";
 import { type Context, contextOf } from "./context";
-import { StartWatch } from "./copy-again";
-import { Follower } from "./follower";
-import { Leader, LEADER_SECONDS } from "./leader";
+import { Handover, restartServer } from "./handover";
+import { Leader } from "./leader";
 import { observe } from "./observe";
 import { obstacles } from "./obstacles";
-import { whyNotPromoted } from "./promotion";
-import { completeForming, start } from "./start";
+import { SLOT_SECONDS, tendSlots } from "./slots";
+import { start } from "./start";
 import { stopVerbs } from "./stop";
+import { LOOK_SECONDS, StuckWatch } from "./stuck";
+import { Supervisor } from "./supervisor";
 import { Upgrades } from "./upgrade";
-import { type Term, WriteAddress } from "./write-address";
 
-/** The seconds between two looks at the record. A planned handover waits until all members have read which one is preferred. */
-const RECORD_SECONDS = 4;
-/** The time limit of the question for the disk's free space, in seconds. */
-const DISK_SECONDS = 5;
-/** How long a refused promotion is reported, in seconds. Patroni tries again after 20 s. */
-const REFUSAL_SECONDS = 60;
+/** The pause of loops that only look at what the rounds have read, in seconds. */
+const GLANCE_SECONDS = 0.25;
+
+/** The seconds between two looks at the disk's free space. */
+const SPACE_SECONDS = 4;
 
 /** The reserved connections are not for the application. */
 const CONNECTIONS = `SELECT count(*)::int AS used, current_setting('max_connections')::int
@@ -37,16 +33,12 @@ const CONNECTIONS = `SELECT count(*)::int AS used, current_setting('max_connecti
 
 export function agentVerbs(member: Member<AgentPart>, network: Network): AgentVerbs {
     const context = contextOf(member, network);
-    const { clock, members } = context;
-    const address = new WriteAddress(context);
-    const upgrades = new Upgrades(context);
-    let refusedAt = -Infinity;
+    const { members } = context;
+    const [upgrades, handover] = [new Upgrades(context), new Handover(context)];
+    const supervisor = new Supervisor(context, upgrades, handover);
     return {
-        start: () => {
-            address.roleChanged(undefined);
-            return start(context, upgrades);
-        },
-        observe: () => observe(context, clock.now() < refusedAt + REFUSAL_SECONDS),
+        start: () => start(context, upgrades),
+        observe: () => observe(context, supervisor.hasFailedToStart),
         obstacles: (seen) => obstacles(context, seen),
         connections: () => context.server.row(CONNECTIONS),
         turns: {
@@ -55,45 +47,42 @@ export function agentVerbs(member: Member<AgentPart>, network: Network): AgentVe
                 name === member.name ? standingOf(context.server) : standingAt(members)(name),
         },
         hasStamps: true,
-        ...stopVerbs(context),
+        ...stopVerbs(context, handover),
         run: () => {
-            void address.run();
-            runAsMember(context, address);
-            runAsLeader(context, address);
-            every(member.pod, 1, () => upgrades.round(address.term));
-        },
-        hooks: {
-            bootstrap: () => completeForming(context),
-            promote: async () => {
-                const refusal = await whyNotPromoted(context);
-                // During a major upgrade a refusal is no problem to report.
-                if (refusal === "votes") refusedAt = clock.now();
-                return refusal === undefined;
-            },
-            // Patroni's on_start and on_role_change, with the arguments ACTION ROLE SCOPE.
-            role: ([, role]) => {
-                address.roleChanged(role === "primary" ? "primary" : "replica");
-                return Promise.resolve(true);
-            },
+            const { pod } = member;
+            const stuck = new StuckWatch(context, () => supervisor.hasFailedToStart);
+            const whileDeciding = (seconds: number, round: Parameters<typeof every>[2]) =>
+                every(
+                    pod,
+                    seconds,
+                    async (say) => context.rounds.seen?.state && (await round(say)),
+                );
+            every(pod, GLANCE_SECONDS, (say) => supervisor.next(say));
+            every(pod, 1, () => upgrades.round(supervisor.leading));
+            whileDeciding(GLANCE_SECONDS, () =>
+                handover.round().then(() => restartIfAsked(context)),
+            );
+            whileDeciding(SLOT_SECONDS, () => tendSlots(context));
+            whileDeciding(SPACE_SECONDS, () => noteDisk(member));
+            whileDeciding(LOOK_SECONDS, () => stuck.round());
+            const leaders = new WeakMap<object, Leader>();
+            whileDeciding(GLANCE_SECONDS, async (say) => {
+                const { leading } = supervisor;
+                if (leading)
+                    await leaders
+                        .getOrInsertComputed(leading, () => new Leader(context, handover))
+                        .round(say);
+            });
         },
     };
 }
 
-function runAsMember(context: Context, address: WriteAddress): void {
+async function restartIfAsked(context: Context): Promise<void> {
     const { member } = context;
-    const isReplica = () => address.role === "replica";
-    const watch = new StartWatch(context);
-    let follower: Follower | undefined;
-    every(member.pod, RECORD_SECONDS, async (say) => {
-        follower = isReplica() ? (follower ?? new Follower(context, isReplica)) : undefined;
-        if (member.waiting) return;
-        const failed = (error: unknown) => say(messageOf(error));
-        const record = await member.readRecord();
-        await reloadIfChanged(context, record).catch(failed);
-        if (address.role !== undefined) await noteDisk(member).catch(failed);
-        await follower?.round(record).catch(failed);
-        await watch.round(record);
-    });
+    if (member.record.restart !== member.name) return;
+    member.log(`${member.name} restarts its server for a setting`);
+    await restartServer(context, () => Promise.resolve());
+    await member.changeRecord(({ restart }) => (restart === member.name ? { restart: "" } : {}));
 }
 
 /** Keeps the record's list of members with a full disk true. They must not lead. */
@@ -104,16 +93,4 @@ async function noteDisk(member: Member): Promise<void> {
     if (!news) return;
     await member.writeRecord(record, news.changes);
     member.log(news.text);
-}
-
-function runAsLeader(context: Context, address: WriteAddress): void {
-    const { member } = context;
-    let last: { readonly term: Term; readonly leader: Leader } | undefined;
-    every(member.pod, 1, async (say) => {
-        const { term } = address;
-        if (!term) return undefined;
-        if (last?.term !== term) last = { term, leader: new Leader(context) };
-        await last.leader.round(await member.readRecord(), say);
-        return LEADER_SECONDS;
-    });
 }

@@ -1,7 +1,6 @@
 // Receives the WAL with pg_receivewal.
 //
-// pg_receivewal does not use the slot. With a slot it would confirm WAL that only its own disk has, and that disk may be lost. And a
-// primary without replicas (synchronous_standby_names '*') would take it for a replica, and acknowledge writes that a failover loses. The
+// pg_receivewal does not use the slot. With a slot it would confirm WAL that only its own disk has, and that disk may be lost. The
 // slot is moved here, when the store has the WAL.
 
 import { randomBytes } from "node:crypto";
@@ -16,7 +15,7 @@ import {
 } from "../../../../pod/backup/database";
 import { truncateShared, writeShared } from "../../../../pod/shared-files";
 import { emptied } from "../../../../pod/backup/files";
-import type { Runner } from "../../../../pod/runner";
+
 import { waitFor } from "../../../../pod/wait";
 import { CURRENT_TIMELINE, type Server, serverAt, SYSTEM } from "./clients";
 import { ARCHIVE_SLOT } from "./slot";
@@ -36,7 +35,7 @@ export async function receive(
     let from = wal.pointOf(position);
     const server = await primary();
     const { system, timeline, history, file } = await continuing(server, from);
-    await dropLostSlots(runner, cluster);
+
     // pg_receivewal begins after the last complete file in its folder.
     const first = wal.segmentOf(from.byte);
     const received = `${folder}/received`;
@@ -139,13 +138,4 @@ async function advanceSlot(server: Server, byte: number): Promise<void> {
         `SELECT pg_replication_slot_advance(slot_name, ${lsn}) FROM pg_replication_slots
             WHERE slot_name = '${ARCHIVE_SLOT}' AND restart_lsn < ${lsn} AND wal_status <> 'lost'`,
     );
-}
-
-/** A slot that has passed its bound keeps no WAL any more. Patroni creates a new one in its place. */
-async function dropLostSlots(runner: Runner, cluster: Cluster): Promise<void> {
-    const drop = `SELECT pg_drop_replication_slot(slot_name) FROM pg_replication_slots WHERE slot_name = '${ARCHIVE_SLOT}' AND wal_status = 'lost'`;
-    const servers = [];
-    for (const host of await cluster.memberHosts())
-        servers.push(await serverAt(runner, cluster, host));
-    await Promise.allSettled(servers.map((server) => server.ask("replication", drop)));
 }

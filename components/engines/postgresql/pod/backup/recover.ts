@@ -19,9 +19,9 @@ import { type DataKind, FOLDERS } from "../../../../pod/backup/task";
 import { formatTime, type Time } from "../../../../pod/backup/time";
 import { waitFor } from "../../../../pod/wait";
 import { SESSION_OPTIONS } from "../session-options";
-import { PATHS } from "../../../../pod/paths";
+
 import { FOLLOWER, verifierOf } from "../accounts";
-import { programsOf } from "../plans";
+import { PATRONI_FILE, programsOf } from "../plans";
 import { finishUpgrade, hideStale, MARK, readOwners } from "../upgrade/afterwards";
 import type { AskNames } from "../upgrade/databases";
 import { OwnersCode } from "../upgrade/owners";
@@ -31,9 +31,6 @@ import { psql, quoteParameter } from "../sql";
 import { type Stop, stopFor, type Wal } from "./commits";
 import { FORCING } from "./migration/forced";
 import * as wal from "./wal";
-
-/** Patroni's configuration for a new cluster (postgresql.ts). */
-export const FORM = `${PATHS.configuration}/form.yml`;
 
 const socketOf = (database: string): string =>
     `host=${FOLDERS.run} user=postgres dbname=${database}`;
@@ -173,7 +170,7 @@ const notUpgraded = (reason: string, major: number | string): Refused =>
 async function olderPrograms(runner: Runner, major: number): Promise<string> {
     await runner.run([`${programsOf(major)}/postgres`, "--version"]).catch(() => {
         throw new Refused(
-            `the data is that of PostgreSQL ${major}, which the image lacks: name an image with both versions (quorum:image)`,
+            `the data is that of PostgreSQL ${major}, which the image lacks: start with quorum:version ${major} and upgrade afterwards, or name an image with both versions (quorum:image)`,
         );
     });
     return `${programsOf(major)}/`;
@@ -432,11 +429,8 @@ export function opened(context: BackupContext, data: string, server: Process): O
                 log(
                     `subscriptions are disabled, because the original may still use their slots: ${disabled.replaceAll("\n", ", ")}`,
                 );
-            // Patroni takes its settings from this file when a cluster has data and no ConfigMap.
-            const { bootstrap } = JSON.parse(fs.readFileSync(FORM, "utf8")) as {
-                bootstrap: { dcs: object };
-            };
-            writeShared(`${data}/patroni.dynamic.json`, JSON.stringify(bootstrap.dcs));
+            // The new cluster takes no settings from the original.
+            fs.rmSync(`${data}/${PATRONI_FILE}`, { force: true });
             isRenewed = true;
         },
         stop: async () => {
@@ -456,7 +450,7 @@ export function opened(context: BackupContext, data: string, server: Process): O
 }
 
 /**
- * The control file keeps the limits of the last server. Patroni starts a member with those where they are higher than the cluster's, and
- * shows "pending restart" then. So the last private server has limits that no cluster is below.
+ * The control file keeps the limits of the last server. A replica needs those where they are higher than the cluster's, and
+ * then waits for a restart. So the last private server has limits that no cluster is below.
  */
 const LEAST: Settings = { max_connections: 25, max_locks_per_transaction: 32, max_wal_senders: 0 };

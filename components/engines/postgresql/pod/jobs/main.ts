@@ -4,7 +4,7 @@
 //   node jobs.js pooler-follow FILE   keeps that list current
 
 import { runJobs } from "../../../../pod/jobs/main";
-import { networkOf } from "../network";
+import { NETWORK } from "../network";
 import { kineRevisions, prepareKine } from "./kine";
 import { majorUpgradeVerbs } from "./major-upgrade";
 import { membershipVerbs } from "./membership";
@@ -16,17 +16,17 @@ import { upgradeCheckVerbs } from "./upgrade-check";
 import { usersVerbs } from "./users/verbs";
 
 runJobs({
-    membership: (job) => membershipVerbs(job, networkOf(job.pod)),
-    upgradeCheck: (job) => upgradeCheckVerbs(job, networkOf(job.pod)),
-    majorUpgrade: (job) => majorUpgradeVerbs(job, networkOf(job.pod)),
-    rotate: (job, passwords) => rotate(job, passwords, networkOf(job.pod)),
-    users: (job) => usersVerbs(job, networkOf(job.pod)),
-    result: (job) => resultVerbs(job, networkOf(job.pod)),
-    prepareKine: (job, password) => prepareKine(job, password, networkOf(job.pod)),
-    kineRevisions: (pod, ...login) => kineRevisions(pod, ...login, networkOf(pod)),
+    membership: (job) => membershipVerbs(job, NETWORK),
+    upgradeCheck: (job) => upgradeCheckVerbs(job, NETWORK),
+    majorUpgrade: (job) => majorUpgradeVerbs(job, NETWORK),
+    rotate: (job, passwords) => rotate(job, passwords, NETWORK),
+    users: (job) => usersVerbs(job, NETWORK),
+    result: (job) => resultVerbs(job, NETWORK),
+    prepareKine: (job, password) => prepareKine(job, password, NETWORK),
+    kineRevisions: (pod, ...login) => kineRevisions(pod, ...login, NETWORK),
     probe: probeVerbs,
     commands: {
         "pooler-users": (pod, [file = ""]) => writePoolerUsers(pod, file),
-        "pooler-follow": (pod, [file = ""]) => followPasswords(pod, file, networkOf(pod)),
+        "pooler-follow": (pod, [file = ""]) => followPasswords(pod, file, NETWORK),
     },
 });

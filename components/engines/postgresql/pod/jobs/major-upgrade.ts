@@ -116,7 +116,7 @@ async function follow(job: MajorUpgradeJob): Promise<void> {
 }
 
 async function progressOf(job: MajorUpgradeJob, members: Members): Promise<string | undefined> {
-    const { leader } = await members.view(job.record);
+    const { leader } = await members.view(await job.lookAtRecord());
     const [index] = leader ? await members.rows<{ state: string }>(leader, REINDEXING) : [];
     return index && `, index ${index.state}`;
 }

@@ -1,16 +1,16 @@
-// The verbs of PostgreSQL's membership job. The first member forms the cluster by initdb, Patroni elects the leader, and this job gives
-// Patroni its settings and those of PostgreSQL.
+// The verbs of PostgreSQL's membership job. The first member forms the cluster by initdb, and the agents choose the primary. This job tells
+// them in the record what the update wants, and waits until that holds.
 
-import { findOnDisks, refuseUnlessAdopted } from "../../../../pod/jobs/adoption";
+import { findOnDisks, mayHaveData, refuseUnlessAdopted } from "../../../../pod/jobs/adoption";
 import type { Formed, MembershipJob, MembershipVerbs } from "../../../../pod/jobs/verbs";
 import { HIDE_STATEMENTS, verifierOf } from "../accounts";
-import { settingsOf } from "../dcs";
 import { type Network, runEach } from "../network";
 import type { MembershipPart } from "../plans";
 import { quoteName } from "../sql";
-import { Cluster, ELECTION_SECONDS } from "./cluster";
-import { ensureLeader, moveLeadership } from "./leadership";
-import { leavingVerbs, stopDraining } from "./leaving";
+import { awaitCarryOver, removePatroniObjects } from "./carry-over";
+import { Cluster } from "./cluster";
+import { awaitCommitRule, ensureLeader, moveLeadership } from "./leadership";
+import { beginDraining, leavingVerbs, stopDraining } from "./leaving";
 import { Settings } from "./settings";
 
 /** The leader counts how much of the data a new member has copied. */
@@ -25,25 +25,25 @@ export function membershipVerbs(
     network: Network,
 ): MembershipVerbs {
     const cluster = new Cluster(job, network);
-    const { members, dcs } = cluster;
+    const { members } = cluster;
+    const { durability, isArchived } = job.plan.own;
     const settings = new Settings(cluster);
     return {
         prepare: async () => {
             await settings.refuseHarmful();
+            await awaitCarryOver(cluster);
+            // Before anything else: servers may not start with the settings of an earlier update, and then no member can lead or join.
+            await job.changeRecord((record) => ({
+                ...settings.changesOf(record),
+                ...{ isArchived, preferred: job.plan.primary },
+                // A lower durability may be what lets writes go on. The highest one needs the members that are still to join.
+                ...((durability !== "quorum" || record.durability === "") && { durability }),
+            }));
             await stopDraining(cluster);
         },
-        findRunning: async () => (await findRunning(cluster)) ?? findOnDisks(job),
-        form: (member) => form(cluster, member),
-        gather: async () => {
-            await job.changeRecord({ preferred: job.plan.primary });
-            // Before anything else: servers may not start with the settings of an earlier update, and then no member can lead or join.
-            const what = "Patroni does not take PostgreSQL's settings yet";
-            await job.waitUpTo(ELECTION_SECONDS, what, () => settings.give());
-            await ensureLeader(cluster);
-            await job.await("Patroni is paused, and does not go on", () =>
-                job.lookAtRecord().then(() => dcs.resume()),
-            );
-        },
+        findRunning: () => findRunning(job),
+        form: (member) => form(job, member),
+        gather: () => ensureLeader(cluster).then(() => removePatroniObjects(cluster)),
         takesPart: (member) => members.answers(member),
         hasJoined: (member) => cluster.takesPart(member),
         progress: async () => {
@@ -52,9 +52,10 @@ export function membershipVerbs(
             return copy && `, ${copy.percent} % of the data is copied`;
         },
         settle: async () => {
+            await job.changeRecord({ durability });
+            await beginDraining(cluster);
+            await awaitCommitRule(cluster);
             await createApplication(cluster);
-            await job.await("Patroni does not take PostgreSQL's settings", () => settings.give());
-            await configurePatroni(cluster);
             await settings.putInForce();
         },
         lead: () => moveLeadership(cluster),
@@ -62,47 +63,23 @@ export function membershipVerbs(
     };
 }
 
-/** Finds a running cluster whose record was deleted. One member leads, and more than half of the planned members have its database. */
-async function findRunning(cluster: Cluster): Promise<Formed | undefined> {
-    const { job, members } = cluster;
-    const answers = await Promise.all(job.plan.members.map((member) => members.answers(member)));
-    if (!answers.includes(true)) return undefined;
-    // An election may be in progress.
-    return job.waitUpTo(
-        ELECTION_SECONDS,
-        "most members run one database, and one of them leads",
-        async () => {
-            const view = await cluster.view();
-            const identityOf = (member?: string) =>
-                view.statusOf(member)?.database_system_identifier;
-            const clusterId = identityOf(view.leader);
-            const same = job.plan.members.filter((member) => identityOf(member) === clusterId);
-            return (
-                clusterId &&
-                cluster.areMajority(same) && { clusterId, holders: view.listedByLeader!.sort() }
-            );
-        },
-    );
+/** Members whose record was deleted report their data like those that start on the disks of an earlier stack. */
+async function findRunning(job: MembershipJob<MembershipPart>): Promise<Formed | undefined> {
+    const holder = Object.entries(job.record.found).find(([, clusterId]) => clusterId);
+    if (holder && !mayHaveData(job) && !job.plan.own.hasOrigin)
+        await refuseUnlessAdopted(job, holder[0], holder[1]!);
+    return findOnDisks(job);
 }
 
-async function form(cluster: Cluster, member: string): Promise<Formed> {
-    const { job, members } = cluster;
-    await job.await(
-        `${member} has not formed the cluster`,
-        async () =>
-            Boolean((await job.lookAtRecord()).found[member]) ||
-            (await cluster.leader()) === member,
-    );
-    const found = job.record.found[member];
-    if (found) {
+async function form(job: MembershipJob<MembershipPart>, member: string): Promise<Formed> {
+    const clusterId = await job.await(`${member} has not formed the cluster`, async () => {
+        const record = await job.lookAtRecord();
+        return record.clusterId || record.found[member];
+    });
+    if (job.record.clusterId === "") {
         if (job.plan.own.hasOrigin) job.log(`${member} has started with the origin's data`);
-        else await refuseUnlessAdopted(job, member, found);
-        return { clusterId: found, holders: [member] };
+        else await refuseUnlessAdopted(job, member, clusterId);
     }
-    const clusterId = await job.await(
-        `${member} does not say which database it has`,
-        async () => (await members.statusOf(member))?.database_system_identifier,
-    );
     return { clusterId, holders: [member] };
 }
 
@@ -140,23 +117,4 @@ async function createApplication(cluster: Cluster): Promise<void> {
         );
         job.log(`database ${database} is made`);
     }
-}
-
-/** The number of replicas that must have a write may grow only now, when all members have joined. It must shrink before a member leaves. */
-async function configurePatroni(cluster: Cluster): Promise<void> {
-    const { job, dcs } = cluster;
-    const { patroni } = job.plan.own;
-    // Quorum commit protects only later writes, and ends Patroni's limit of lag for a failover. So a majority must have the earlier ones.
-    if (patroni.synchronous_mode === "quorum") {
-        await job.await(
-            "durability stays async until a majority of the members has caught up with the primary",
-            async () =>
-                settingsOf(await dcs.read("config")).synchronous_mode === "quorum" ||
-                cluster.isMajorityUpToDate(),
-        );
-    }
-    await job.await("Patroni does not take its settings", () =>
-        job.lookAtRecord().then(() => dcs.configure(patroni)),
-    );
-    job.log("Patroni has its settings");
 }

@@ -12,7 +12,7 @@ import { MARK } from "../upgrade/afterwards";
 import { DATABASES } from "../upgrade/databases";
 import { UNTAKEN } from "./settings";
 
-const LOST_SLOTS = `SELECT slot_name AS name FROM pg_replication_slots WHERE invalidation_reason IS NOT NULL AND slot_name = ANY ($1)`;
+const LOST_SLOTS = `SELECT unnest($1::text[]) AS name EXCEPT SELECT slot_name FROM pg_replication_slots WHERE invalidation_reason IS NULL`;
 
 /** An index is also invalid while it is being built, and one of a partitioned table until each partition has its own. */
 const INVALID_INDEXES = `SELECT indexrelid::regclass::text AS name FROM pg_index JOIN pg_class c ON c.oid = indexrelid

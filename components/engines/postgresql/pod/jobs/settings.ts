@@ -1,25 +1,15 @@
-// PostgreSQL's settings from quorum:settings. A server in this pod tries them before any member gets them (trial.ts). Then Patroni gives
-// them to the members, whose servers restart where a setting needs it.
-//
-// The record has HASH,NAME,NAME... of the settings. By the names, settings that were removed get PostgreSQL's defaults again. The names are
-// written before Patroni gets the values, and the hash when the values are in force. So after an interrupted job, the next one continues.
+// PostgreSQL's settings from quorum:settings. A server in this pod tries them before any member gets them (trial.ts). Then the agents take
+// them from the record, and restart their servers where a setting needs it. The record gets their hash when they are in force, so after an
+// interrupted job the next one continues.
 
-import { createHash } from "node:crypto";
 import { awaitStop } from "../../../../pod/jobs/stops";
 import { Refused } from "../../../../pod/log";
-import { union, without } from "../../../../pod/record";
+import { type ClusterRecord, without } from "../../../../pod/record";
+import { parametersHash } from "../leadership/record";
 import type { ServerSettings } from "../plans";
-import type { Traffic } from "../pooler";
 import { standingAt } from "../standing";
 import type { Cluster } from "./cluster";
 import { objectionTo } from "./trial";
-
-/**
- * The time for two iterations of Patroni's loop, in seconds. By then each member has reloaded its server, or says that it needs a restart.
- */
-const RELOAD_SECONDS = 7;
-/** The time for the restart of a server, with a last checkpoint, in seconds: as long as a member's grace period. */
-const RESTART_SECONDS = 300;
 
 const NOT_TAKEN = "PostgreSQL does not take these settings";
 
@@ -33,34 +23,31 @@ export const UNTAKEN = `SELECT given.name FROM unnest($1::text[]) AS given (name
         ELSE coalesce(s.source, '') NOT IN ('configuration file', 'command line', 'client')
     END`;
 
-const namesIn = (recorded: string): string[] => recorded.split(",").slice(1).filter(Boolean);
-
-/** Records of running clusters have the hash of the text with a line break. */
-function recorded(values: ServerSettings): string {
-    const hash = createHash("sha256")
-        .update(`${JSON.stringify(values)}\n`)
-        .digest("hex");
-    return [hash.slice(0, 16), ...Object.keys(values).sort()].join(",");
-}
-
 export class Settings {
     private readonly values: ServerSettings;
-    /** The value of the record when the settings are in force. It is empty without settings. */
-    private readonly wanted: string;
 
     public constructor(private readonly cluster: Cluster) {
-        const { settings } = cluster.job.plan.own;
-        this.values = settings?.values ?? {};
-        this.wanted = settings ? recorded(settings.values) : "";
+        this.values = cluster.job.plan.own.settings?.values ?? {};
+    }
+
+    /** `wal_level` is never lowered: a server that still has a logical slot would not start again. */
+    private parametersAfter({ parameters: { wal_level } }: ClusterRecord): ServerSettings {
+        const all = {
+            ...(wal_level !== undefined && { wal_level }),
+            ...this.cluster.job.plan.own.parameters,
+        };
+        return Object.fromEntries(
+            Object.entries(all).sort(([one], [other]) => (one < other ? -1 : 1)),
+        );
+    }
+
+    private get wanted(): string {
+        return parametersHash({ parameters: this.parametersAfter(this.cluster.job.record) });
     }
 
     private get areInForce(): boolean {
-        return this.cluster.job.record.settings === this.wanted;
-    }
-
-    /** The names of the wanted settings, and of those that the members may still have. */
-    private names(before = this.cluster.job.record.settings): string[] {
-        return union(namesIn(this.wanted), namesIn(before));
+        const { record } = this.cluster.job;
+        return [record.settings, parametersHash(record)].every((hash) => hash === this.wanted);
     }
 
     /** Refuses settings with which a server would not start, before anything is changed. */
@@ -77,32 +64,26 @@ export class Settings {
                 );
             }
         }
-        if (this.names().includes("max_prepared_transactions")) await this.refuseFewerPrepared();
+        if ("max_prepared_transactions" in { ...job.record.parameters, ...this.values })
+            await this.refuseFewerPrepared();
     }
 
-    /** Gives the settings to Patroni. Resolves to false while it has no ConfigMap. */
-    public async give(): Promise<boolean> {
-        const { job, dcs } = this.cluster;
-        if (this.areInForce) return true;
-        await job.changeRecord(({ settings }) => ({
-            settings: ["-", ...this.names(settings)].join(","),
-        }));
-        const parameters = this.names()
-            // The level is never lowered: a server that still has a logical slot would not start again.
-            .filter((name) => name in this.values || name !== "wal_level")
-            .map((name) => [name, this.values[name] ?? null] as const);
-        return dcs.configure({ postgresql: { parameters: Object.fromEntries(parameters) } });
+    /** Runs before the record gets other parameters. */
+    public changesOf(record: ClusterRecord) {
+        const parameters = this.parametersAfter(record);
+        // An earlier release has the names of its settings there, which the agents still need (../agent/foreign-data.ts).
+        const isStale =
+            record.settings !== parametersHash({ parameters }) && !record.settings.includes(",");
+        return { parameters, ...(isStale && { settings: "" }) };
     }
 
     public async putInForce(): Promise<void> {
         const { job } = this.cluster;
         await job.readRecord();
         if (this.areInForce) return;
-        await job.step("change PostgreSQL's settings");
-        // Twice, because followers accept fewer connections only after the leader has done so.
-        await this.restartWhereNeeded();
-        await this.restartWhereNeeded();
-        if (this.wanted !== "") {
+        // Twice, because replicas accept fewer connections only after the primary has done so.
+        if (await this.restartWhereNeeded()) await this.restartWhereNeeded();
+        if (job.plan.own.settings) {
             for (const member of job.plan.members) await this.refuseUntaken(member);
         }
         await job.changeRecord({ settings: this.wanted });
@@ -130,42 +111,37 @@ export class Settings {
         );
     }
 
-    /** The leader is the last one. */
-    private async restartWhereNeeded(): Promise<void> {
+    /** The primary is the last one. Resolves to whether a server was restarted. */
+    private async restartWhereNeeded(): Promise<boolean> {
         const { job, members } = this.cluster;
-        await job.pod.clock.sleep(RELOAD_SECONDS);
         const leader = await this.cluster.awaitLeader();
+        let hasRestarted = false;
         for (const member of [...without(job.plan.members, leader), leader]) {
-            const what = `${member} does not say whether a setting needs a restart`;
-            if (!(await job.await(what, () => members.statusOf(member))).pending_restart) continue;
+            const { needsRestart } = await job.await(
+                `${member} has not read the settings`,
+                async () => {
+                    const status = await members.statusOf(member);
+                    return status?.parameters === this.wanted && status;
+                },
+            );
+            if (!needsRestart) continue;
             await awaitStop(job, standingAt(members), {}, `${member} lacks the new settings`);
             await job.step(`restart the server of ${member} in its pod: a setting needs it`);
-            await job.change(`the server of ${member} does not restart`, () =>
-                this.restart(member),
+            await job.changeRecord({ restart: member });
+            await job.await(
+                `the server of ${member} does not restart`,
+                async () => (await job.lookAtRecord()).restart === "",
             );
-            await this.cluster.awaitStreaming([member]);
+            await this.cluster.awaitStreaming(job.plan.members);
+            hasRestarted = true;
         }
-    }
-
-    private async restart(member: string): Promise<void> {
-        const { members, pooler } = this.cluster;
-        const leads = (await this.cluster.leader()) === member;
-        const traffic: Traffic[] = leads ? ["reads", "writes"] : ["reads"];
-        const request = {
-            path: "/restart",
-            body: { restart_pending: true },
-            seconds: RESTART_SECONDS,
-        };
-        await pooler.pause(...traffic);
-        await members
-            .send(member, { method: "POST", ...request })
-            .finally(() => pooler.resume(...traffic));
+        return hasRestarted;
     }
 
     private async refuseUntaken(member: string): Promise<void> {
         const { job, members } = this.cluster;
         const untaken = await job.retry(`${member} answers no SQL`, () =>
-            members.rows<{ name: string }>(member, UNTAKEN, namesIn(this.wanted)),
+            members.rows<{ name: string }>(member, UNTAKEN, Object.keys(this.values)),
         );
         if (untaken.length === 0) return;
         throw new Refused(

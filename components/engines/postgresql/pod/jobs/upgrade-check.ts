@@ -1,19 +1,19 @@
 // The check before members are restarted. Every member must lead or follow closely, so that one at a time can be away. And the next image
-// must have Patroni 4.1, and every library that the databases use. Before a major upgrade, nothing may stand in its way.
+// must have every library that the databases use. Before a major upgrade, nothing may stand in its way.
 
 import { allowance, isAllowed } from "../../../../pod/jobs/job";
 import { awaitMembers } from "../../../../pod/jobs/upgrade-check";
 import type { UpgradeCheckJob, UpgradeCheckVerbs } from "../../../../pod/jobs/verbs";
 import { messageOf, Refused } from "../../../../pod/log";
-import type { Tools } from "../../../../pod/pod";
-import { CommandError } from "../../../../pod/runner";
+import { without } from "../../../../pod/record";
+import { isOfPatroni } from "../leadership/record";
 import { Members } from "../members";
 import type { Network } from "../network";
 import type { UpgradeCheckPart } from "../plans";
 import { namesOf } from "../session";
 import { standingAt } from "../standing";
 import { type AskNames, DATABASES } from "../upgrade/databases";
-import { LIBRARIES, missingLibraries, PROGRAM_SECONDS } from "../upgrade/libraries";
+import { LIBRARIES, missingLibraries } from "../upgrade/libraries";
 import { refuseObstacles } from "../upgrade/obstacles";
 import type { View } from "../view";
 
@@ -24,16 +24,19 @@ export function upgradeCheckVerbs(job: Check, network: Network): UpgradeCheckVer
     // The questions about all members share one view.
     let asked: Promise<View> | undefined;
     const view = () =>
-        (asked ??= members.view(job.record, job.record.members).finally(() => (asked = undefined)));
+        (asked ??= job
+            .lookAtRecord()
+            .then((record) => members.view(record, record.members))
+            .finally(() => (asked = undefined)));
     return {
-        checkImage: async () => refuseOldPatroni(await job.pod.tools()),
         checkCluster: async () => {
             const whyAway = async (member: string) =>
                 (await view()).upToDate.includes(member)
                     ? undefined
                     : "neither leads nor follows the primary closely";
             await awaitMembers(job, whyAway, standingAt(members));
-            const { leader } = await view();
+            const { leader, upToDate } = await view();
+            if (isOfPatroni(job.record)) refuseAnyAway(job, upToDate);
             // The check of the members has passed, so the leader was allowed to be away. The restart may be its repair.
             if (leader === undefined) {
                 job.log("no member leads, so the libraries of the image are not checked");
@@ -46,25 +49,14 @@ export function upgradeCheckVerbs(job: Check, network: Network): UpgradeCheckVer
     };
 }
 
-/** Preview refuses the tags that it knows. A digest, or an image of one's own, shows its Patroni only here. */
-async function refuseOldPatroni(tools: Tools): Promise<void> {
-    const remedy = "Name an image with Patroni 4.1 or newer (quorum:image).";
-    const said = await tools
-        .run(["patroni", "--version"], { seconds: PROGRAM_SECONDS })
-        .catch((error: unknown) => {
-            if (!(error instanceof CommandError)) throw error;
-            throw new Refused(
-                "the image has no Patroni that starts. Name an image with PostgreSQL and Patroni (quorum:image).",
-            );
-        });
-    const [, major, minor] = /(\d+)\.(\d+)/.exec(said) ?? [];
-    if (major === undefined)
-        throw new Refused(`the image's Patroni does not say its version. ${remedy}`);
-    if (Number(major) * 100 + Number(minor) < 401) {
-        throw new Refused(
-            `the image has ${said.trim()}, which reports a lagging replica as ready. ${remedy}`,
-        );
-    }
+/** All members stop together then, and all are needed for the first election (carry-over.ts). */
+function refuseAnyAway({ record, plan }: Check, present: readonly string[]): void {
+    const away = without(record.members, ...present);
+    if (away.length === 0 || isAllowed(plan.mayBeAway, ...away)) return;
+    throw new Refused(
+        `all members would stop together, and none would lead before ${away.join(", ")} is back. No member was touched. ` +
+            `Repair that first; or, if this update repairs it, allow it: ${allowance("membersAway", ...away)}`,
+    );
 }
 
 const asking =

@@ -19,7 +19,7 @@ export interface Position {
 }
 
 /** A member whose WAL ends in an older term is copied again. */
-const KEPT_TERMS = 16;
+export const KEPT_TERMS = 16;
 
 /** The number of the last term; 0 if there is none. */
 export const termOf = (history: History): number => history.at(-1)?.number ?? 0;

@@ -82,7 +82,7 @@ async function refuseMissingPrograms(tools: Tools, from: string, to: string): Pr
         await tools.run([...command, "--version"]).catch((error: unknown) => {
             if (!(error instanceof CommandError)) throw error;
             throw new Refused(
-                `the image has no ${command.at(-1)!}. Name an image that has both PostgreSQL ${from} and ${to} (quorum:image)`,
+                `${command.at(-1)!} does not run in the image. Name an image of PostgreSQL ${to} that is built on the same Linux release as the present one, or that has ${from} too (quorum:image)`,
             );
         });
     }

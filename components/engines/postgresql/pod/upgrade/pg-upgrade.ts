@@ -51,7 +51,7 @@ export const commandOf = (major: string, program: string, ...args: string[]): st
 /** pg_upgrade copies no configuration. */
 const CONFIGURATION = [
     ...["postgresql.conf", "postgresql.base.conf", "postgresql.auto.conf"],
-    ...["pg_hba.conf", "pg_ident.conf", "patroni.dynamic.json"],
+    ...["pg_hba.conf", "pg_ident.conf"],
 ];
 
 /** Creates an empty cluster that pg_upgrade accepts for the old one, with the old one's configuration. */

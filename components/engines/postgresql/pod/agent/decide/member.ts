@@ -13,6 +13,9 @@ const ISOLATED_SECONDS = 6;
 /** How long a suspected primary leaves the election to its replicas. It has the newest log, so its vote would elect it again. */
 const YIELD_SECONDS = 4;
 
+/** A disk that takes no part in the first election of a new record may have later terms. Their numbers must not be used again. */
+const SKIPPED_TERMS = 1000;
+
 export function decide(seen: Seen, before: Memory): { steps: Step[]; memory: Memory } {
     const memory = new Map<string, number>();
     const hasLasted = (condition: string, seconds: number) => {
@@ -33,7 +36,7 @@ function stepsOf(round: Round): Step[] {
     const term = termOf(marker?.history ?? []);
     // The record is new, or older than the disks. So it cannot say who has the acknowledged writes.
     if (term > leadership.term)
-        return [write({ ...electionAmong(state.members, leadership), term })];
+        return [write({ ...electionAmong(state.members, leadership), term: term + SKIPPED_TERMS })];
     if (leadership.votes) return vote(round);
     if (leadership.term === 0) return [];
     return leadership.primary === self ? lead(round) : follow(round);

@@ -42,7 +42,7 @@ function replicate(round: Round): Step[] {
     const { self, state, marker, server } = round;
     const { leadership } = state;
     const { primary, term, history, rebuilding } = leadership;
-    if (!marker) return rebuild(round);
+    if (!marker || round.wantsCopy) return rebuild(round);
     const isInTerm = isDeepStrictEqual(marker.history, history);
     if (isInTerm && server.is === "replica" && server.follows === term) {
         if (server.isStuck) return rebuild(round);

@@ -55,6 +55,8 @@ export interface Seen {
     readonly marker: Marker | undefined;
     /** Whether the disk says that its data was given up when no election depended on it. A disk that was lost cannot say that. */
     readonly isReleased: boolean;
+    /** Whether a person or the agent has found the data broken. */
+    readonly wantsCopy: boolean;
     readonly server: Server;
     /** Whether the record's primary answers as a primary. */
     readonly hearsPrimary: boolean;

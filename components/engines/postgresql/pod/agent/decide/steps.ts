@@ -52,3 +52,53 @@ export function leaveTerm({ marker, server }: Seen): Step[] {
     if (server.is === "stopped") return [{ do: "start as a replica" }];
     return server.follows === undefined ? [] : [{ do: "stop following" }];
 }
+
+const ruleText = ({ confirmers, needed, isAsync }: CommitRule): string =>
+    needed === 0 || isAsync
+        ? "no replica"
+        : `${needed} of ${confirmers.join(", ") || "its replicas"}`;
+
+function changeText(before: Leadership, { term, primary, votes, ...after }: Leadership): string {
+    if (votes) return before.votes ? "votes" : "begins an election";
+    if (term !== before.term)
+        return `${before.votes ? "votes, which elects" : "hands over to"} ${primary}`;
+    if (after.suspecting.length > before.suspecting.length) return `misses ${primary}`;
+    if (after.suspecting.length < before.suspecting.length) return `hears ${primary} again`;
+    if (after.rebuilding.length > before.rebuilding.length)
+        return "asks for the data of the primary";
+    if (after.rebuilding.length < before.rebuilding.length) return "has the data of the primary";
+    const rule = ruleText(after.rules.at(-1)!);
+    return after.rules.length > 1 ? `records that commits will wait for ${rule}` : "takes writes";
+}
+
+/** A line for the log, which follows the member's name. `before` is from the record of this round. */
+export function describe(step: Step, before: Leadership | undefined): string {
+    switch (step.do) {
+        case "write the record":
+            return changeText(before!, step.leadership);
+        case "mark the disk":
+            return `marks its disk as that of a ${step.marker.isPrimary ? "primary" : "replica"}`;
+        case "release the data":
+            return "gives up its data, on which no election depends";
+        case "stop":
+            return "stops its server";
+        case "start as a replica":
+            return "starts its server as a replica";
+        case "follow":
+            return `follows ${step.primary} in term ${step.term}`;
+        case "stop following":
+            return "stops following";
+        case "forget later timelines":
+            return "checks its timelines";
+        case "lead":
+            return `leads in term ${step.term}`;
+        case "enforce":
+            return `lets commits wait for ${ruleText(step.rule)}`;
+        case "await the confirmers":
+            return "waits until its confirmers have all writes";
+        case "rewind":
+            return `is rewound to the data of ${step.primary}`;
+        case "copy":
+            return `copies the data of ${step.primary}`;
+    }
+}

@@ -1,10 +1,12 @@
 // Puts a rule for commits in force on a running primary, and shows that it holds.
 
 import { waitFor } from "../../../../../pod/wait";
+import { nameIn, OF_A_TERM } from "../../leadership/names";
 import type { CommitRule } from "../../leadership/rules";
-import { inBytes, type Local } from "./local";
+import { inBytes } from "../../sql";
+import type { Local } from "./local";
 import { reload } from "./postmaster";
-import { nameIn, OF_A_TERM, readRole, standbyNames, writeRole } from "./role";
+import { readRole, standbyNames, writeRole } from "./role";
 
 const WAIT_SECONDS = 1;
 const CHECKPOINT_SECONDS = 600;

@@ -1,6 +1,7 @@
 // What the agent needs to run its member's server.
 
 import type { Clock } from "../../../../../pod/wait";
+import type { ServerSettings } from "../../plans";
 import type { DataDirectory } from "../data-directory";
 import type { OwnServer } from "../own-server";
 
@@ -12,17 +13,21 @@ export interface Local {
     readonly server: OwnServer;
     /** A folder in memory that the server's container has, too. */
     readonly home: string;
-    /** The file with the server's settings that do not depend on its role. */
-    readonly settings: string;
-    /** The file to which the server appends its log. */
-    readonly output: string;
+    /** The file that says who may log in. */
+    readonly access: string;
+    /** The server's settings that do not depend on its role. */
+    readonly settings: () => ServerSettings;
     /** The members that may follow this one. */
     readonly members: () => readonly string[];
     /** libpq's parameters, without a password, by which an account reaches another member and verifies it. */
     readonly conninfo: (member: string, user: "replication" | "rewind") => string;
     /** The one row of a short query on another member, as a member of `pg_monitor`. */
     readonly ask: <Row extends object>(member: string, text: string) => Promise<Row>;
+    /** Whether a member has answered as a primary since the last call. It does not wait long. */
+    readonly hears: (member: string) => Promise<boolean>;
+    /** Whether the record, as it was read last, has ended this term. */
+    readonly hasEnded: (term: number) => boolean;
 }
 
-/** An expression of SQL for a position in the WAL as a number of bytes, which is exact up to 8 PiB. */
-export const inBytes = (lsn: string): string => `(${lsn} - '0/0')::float8`;
+/** While this file exists, the member asks for a new copy of the data. */
+export const copyRequestIn = (home: string): string => `${home}/copy-wanted`;

@@ -13,7 +13,13 @@ interface Stored {
 }
 
 const fileOf = ({ data }: Local) => `${data.path}.json`;
-const store = (local: Local, stored: Stored) => storeShared(fileOf(local), JSON.stringify(stored));
+export const store = (local: Local, stored: Stored) =>
+    storeShared(fileOf(local), JSON.stringify(stored));
+
+/** Whether an agent has ever said what this data is. */
+export const isMarked = (local: Local): boolean => existsSync(fileOf(local));
+
+export const removeMarker = (local: Local): void => rmSync(fileOf(local), { force: true });
 
 /** The folder of a copy that is under way. */
 export const copyOf = ({ data }: Local): string => `${data.path}.copy`;

@@ -1,16 +1,19 @@
 // Asks the servers for what a decision needs (../decide/seen.ts).
 
+import { existsSync } from "node:fs";
 import { formatLsn, parseLsn } from "../../backup/wal";
 import type { ClusterState } from "../../leadership/leadership";
+import { nameIn } from "../../leadership/names";
 import { MAX_LAG_BYTES } from "../../plans";
+import { inBytes } from "../../sql";
 import { ifProgramFailed } from "../data-directory";
 import type { Seen, Server } from "../decide/seen";
 import type { Source } from "../decide/steps";
-import { inBytes, type Local } from "./local";
+import { copyRequestIn, type Local } from "./local";
 import { readMarker } from "./marker";
 import { isRunning, timelineOf } from "./postmaster";
 import { hasRemoved } from "./rebuild";
-import { nameIn, readRole, type Role } from "./role";
+import { readRole, type Role } from "./role";
 
 const PRIMARY = `SELECT CASE WHEN NOT pg_is_in_recovery() THEN ARRAY(
     SELECT application_name FROM pg_stat_replication
@@ -30,22 +33,24 @@ interface ReplicaRow {
 }
 
 export async function observe(local: Local, state: ClusterState | undefined): Promise<Seen> {
-    const [disk, server] = [await readMarker(local), await ownServer(local)];
-    const { name: self, clock } = local;
-    const leads = state?.leadership.primary === self;
-    const hearsPrimary = state !== undefined && !leads && (await isPrimary(local, state));
+    const { name: self, clock, home } = local;
+    const { primary = "", votes } = state?.leadership ?? {};
+    const leads = primary === self && !votes;
+    const [disk, server] = [await readMarker(local), await ownServer(local, leads)];
+    const hearsPrimary = !votes && !["", self].includes(primary) && (await local.hears(primary));
     const successorEnd =
-        leads && server.is === "stopped" ? await endOfSuccessor(local, state) : undefined;
-    return { self, now: clock.now(), state, ...disk, server, hearsPrimary, successorEnd };
-}
-
-async function isPrimary({ ask }: Local, { leadership }: ClusterState): Promise<boolean> {
-    if (leadership.votes || leadership.primary === "") return false;
-    const query = "SELECT NOT pg_is_in_recovery() AS leads";
-    return (
-        (await ask<{ leads: boolean }>(leadership.primary, query).catch(() => undefined))?.leads ??
-        false
-    );
+        leads && server.is === "stopped" ? await endOfSuccessor(local, state!) : undefined;
+    const wantsCopy = existsSync(copyRequestIn(home));
+    return {
+        self,
+        now: clock.now(),
+        state,
+        ...disk,
+        wantsCopy,
+        server,
+        hearsPrimary,
+        successorEnd,
+    };
 }
 
 async function endOfSuccessor({ ask }: Local, { successor, leadership }: ClusterState) {
@@ -55,11 +60,12 @@ async function endOfSuccessor({ ask }: Local, { successor, leadership }: Cluster
     return row?.slot === nameIn(leadership.term, successor) ? row.end : undefined;
 }
 
-async function ownServer(local: Local): Promise<Server> {
+async function ownServer(local: Local, leads: boolean): Promise<Server> {
     const role = readRole(local);
     const answer = role && (await askServer(local, role).catch(() => undefined));
     if (answer) return answer;
-    if (!(await isRunning(local))) return { is: "stopped", lastRecord: await lastRecordOf(local) };
+    if (!(await isRunning(local)))
+        return { is: "stopped", lastRecord: leads ? await lastRecordOf(local) : undefined };
     if (!role) throw new Error("a server runs that the agent has not started");
     if (role.is === "primary") return { ...role, followers: undefined };
     const unknown = { mayReceive: true, hasReplayedAll: false, replayed: 0, isStuck: false };

@@ -4,10 +4,13 @@ import { rmSync } from "node:fs";
 import { without } from "../../../../../pod/record";
 import { storeShared } from "../../../../../pod/shared-files";
 import { waitFor } from "../../../../../pod/wait";
+import { ARCHIVE_SLOT } from "../../backup/slot";
+import { nameIn, OF_A_TERM } from "../../leadership/names";
 import type { CommitRule } from "../../leadership/rules";
+import type { ServerSettings } from "../../plans";
 import { ifProgramFailed } from "../data-directory";
 import type { Local } from "./local";
-import { configurationOf, nameIn, OF_A_TERM, type Role, writeRole } from "./role";
+import { configurationOf, type Role, writeRole } from "./role";
 
 /** How long a fast shutdown may take. It waits for a checkpoint, and for replicas that are silent. */
 const STOP_SECONDS = 30;
@@ -15,8 +18,13 @@ const STOP_SECONDS = 30;
 const START_SECONDS = 2;
 
 async function control({ data }: Local, seconds: number, ...args: string[]): Promise<void> {
-    const options = [`--pgdata=${data.path}`, `--timeout=${seconds}`];
-    await data.run(await data.command("pg_ctl", ...args, ...options), 2 * STOP_SECONDS);
+    const options = [`--pgdata=${data.path}`, `--timeout=${seconds}`, "--silent"];
+    // A server writes its log to the output of pg_ctl, which is the container's log here (runner.sh).
+    const logging = args[0] === "start" ? ["bash", "-c", 'exec "$@" >&4', "-"] : [];
+    await data.run(
+        [...logging, ...(await data.command("pg_ctl", ...args, ...options))],
+        2 * STOP_SECONDS,
+    );
 }
 
 export async function isRunning(local: Local): Promise<boolean> {
@@ -32,26 +40,50 @@ export async function stop(local: Local): Promise<void> {
     if (await isRunning(local)) throw new Error("the server does not stop");
 }
 
+/** Setting -> its name in the control file. A replica does not start with a lower value than its primary had. */
+const LIMITS = {
+    max_connections: "max_connections",
+    max_worker_processes: "max_worker_processes",
+    max_wal_senders: "max_wal_senders",
+    max_prepared_transactions: "max_prepared_xacts",
+    max_locks_per_transaction: "max_locks_per_xact",
+};
+
+/** The settings that the data needs, whatever is wanted. */
+async function needsOf({ data, settings }: Local, role: Role): Promise<ServerSettings> {
+    const [control, wanted] = [await data.control(), settings()];
+    const limits = Object.entries(role.is === "replica" ? LIMITS : {})
+        .map(([name, stored]) => [name, control(`${stored} setting`)] as const)
+        .filter(([name, value]) => Number(value) > Number(wanted[name] ?? 0));
+    const mayDecode =
+        control("wal_level setting") === "logical" &&
+        data.list("pg_replslot").some((slot) => slot !== ARCHIVE_SLOT && !OF_A_TERM.test(slot));
+    return { ...Object.fromEntries(limits), ...(mayDecode && { wal_level: "logical" }) };
+}
+
 /** Rejects if the server has not begun to start. */
 export async function start(local: Local, role: Role): Promise<void> {
-    const { data, output } = local;
+    const { data } = local;
     if (await isRunning(local)) throw new Error("the server runs already");
     if (role.is === "replica") {
-        storeShared(`${data.path}/standby.signal`, "");
+        if (!data.list().includes("standby.signal")) storeShared(`${data.path}/standby.signal`, "");
         for (const slot of data.list("pg_replslot").filter((name) => OF_A_TERM.test(name)))
             rmSync(`${data.path}/pg_replslot/${slot}`, { recursive: true });
     }
     data.prepareStart();
-    writeRole(local, role);
-    const options = [`--log=${output}`, `--options=--config_file=${configurationOf(local)}`];
-    const failure = await control(local, START_SECONDS, "start", ...options).catch(ifProgramFailed);
-    if (failure && !(await isRunning(local))) throw failure;
+    writeRole(local, role, await needsOf(local, role));
+    const file = `--options=--config_file=${configurationOf(local)}`;
+    const failure = await control(local, START_SECONDS, "start", file).catch(ifProgramFailed);
+    if (failure && !(await isRunning(local))) throw new StartFailed("the server does not start");
 }
+
+export class StartFailed extends Error {}
 
 /** The server's processes take the role at some later time. */
 export async function reload(local: Local, role: Role): Promise<void> {
     writeRole(local, role);
-    await local.server.rows("SELECT pg_reload_conf()");
+    // A replica that lacks WAL accepts no connection until it has been told where to get it.
+    await local.server.rows("SELECT pg_reload_conf()").catch(() => control(local, 1, "reload"));
 }
 
 /** The slots exist before the promotion, so that they keep the WAL from before it for the members that are away. */
@@ -89,7 +121,5 @@ export async function forgetLaterTimelines(local: Local): Promise<void> {
     await stop(local);
     for (const file of later.toReversed()) rmSync(`${data.path}/pg_wal/${file}`, { force: true });
     await start(local, { is: "replica" });
-    await waitFor({ seconds: START_SECONDS, every: 0.1, clock }, () =>
-        server.isInRecovery().catch(() => false),
-    );
+    await waitFor({ seconds: START_SECONDS, every: 0.1, clock }, () => server.answers());
 }

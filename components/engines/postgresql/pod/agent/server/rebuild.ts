@@ -1,13 +1,15 @@
 // Gives a member new data from the primary, by PostgreSQL's own programs.
 
+import { rmSync } from "node:fs";
 import { waitFor } from "../../../../../pod/wait";
 import { formatLsn } from "../../backup/wal";
+import { nameIn } from "../../leadership/names";
 import type { Marker } from "../decide/seen";
 import type { Source } from "../decide/steps";
-import type { Local } from "./local";
+import { copyRequestIn, type Local } from "./local";
 import { copyOf, readMarker, replaceByCopy } from "./marker";
 import { isRunning, start, stop } from "./postmaster";
-import { configurationOf, nameIn } from "./role";
+import { configurationOf } from "./role";
 
 /** The time limit of a copy or a rewind, and of the replay after it. */
 const LONGEST_SECONDS = 48 * 3600;
@@ -26,17 +28,56 @@ async function checkTerm({ ask }: Local, { primary, term }: Source): Promise<voi
         throw new Error(`${primary} has left term ${term}`);
 }
 
+/** Kills the programs that fetch data. Those of an agent that has died would go on writing. */
+const END_FETCHING = [
+    ...["bash", "-c"],
+    `for each in /proc/[0-9]*; do
+read -r name <"$each/comm" && [[ $name == pg_basebackup || $name == pg_rewind ]] && kill -KILL "\${each#/proc/}"
+done 2>/dev/null || true`,
+];
+
+/** Runs one of them until its term ends. A frozen primary would keep it waiting, and the election may need this member's vote. */
+async function fetch(
+    { data, clock, hasEnded }: Local,
+    { term }: Source,
+    command: readonly string[],
+) {
+    let isDone = false;
+    const watch = async () => {
+        await waitFor({ seconds: Infinity, clock }, () => isDone || hasEnded(term));
+        if (!isDone) await data.run(END_FETCHING);
+    };
+    watch().catch(() => undefined);
+    await data.run(command, LONGEST_SECONDS).finally(() => (isDone = true));
+}
+
+/** pg_basebackup needs their folders empty. */
+async function emptyTablespaces({ data, ask }: Local, primary: string): Promise<void> {
+    const query =
+        "SELECT ARRAY(SELECT pg_tablespace_location(oid) FROM pg_tablespace WHERE oid >= 16384) AS folders";
+    const { folders } = await ask<{ folders: string[] }>(primary, query);
+    const removal = 'for folder; do rm -rf "$folder"/PG_[0-9]*; done';
+    if (folders.length > 0)
+        await data.run(["bash", "-c", removal, "-", ...folders], LONGEST_SECONDS);
+}
+
 /** Only the primary of this term has the slot. */
-export async function copy(local: Local, { primary, term }: Source, marker: Marker) {
-    const { data, name, conninfo } = local;
-    if (!(await readMarker(local)).marker) await data.remove();
+export async function copy(local: Local, source: Source, marker: Marker) {
+    const [{ data, name, conninfo }, { primary, term }] = [local, source];
+    await data.run(END_FETCHING);
+    await checkTerm(local, source);
+    if (!(await readMarker(local)).marker) {
+        await data.remove();
+        await emptyTablespaces(local, primary);
+    }
     await data.removeFolder(copyOf(local));
     const command = await data.command(
         ...["pg_basebackup", `--pgdata=${copyOf(local)}`, "--checkpoint=fast", "--no-manifest"],
         ...[`--dbname=${conninfo(primary, "replication")}`, `--slot=${nameIn(term, name)}`],
     );
-    await data.run(command, LONGEST_SECONDS);
+    await fetch(local, source, command);
     await replaceByCopy(local, marker);
+    rmSync(copyRequestIn(local.home), { force: true });
 }
 
 /** The data is complete only when the server has replayed the primary's WAL up to the end of the rewind. */
@@ -52,13 +93,18 @@ export async function rewind(local: Local, source: Source, fork: number): Promis
         ...["pg_rewind", `--target-pgdata=${data.path}`, `--config-file=${configurationOf(local)}`],
         `--source-server=${conninfo(primary, "rewind")} dbname=postgres`,
     );
-    await data.run(command, LONGEST_SECONDS);
+    await fetch(local, source, command);
     await start(local, { is: "replica", source: { primary, term } });
     try {
         const isOpen = await waitFor({ seconds: LONGEST_SECONDS, every: 0.2, clock }, async () => {
             await checkTerm(local, source);
             if (!(await isRunning(local))) throw new Error("the server has ended after the rewind");
-            return server.isInRecovery().catch(() => false);
+            if (await server.answers()) return true;
+            if (await hasRemoved(local, primary, fork))
+                throw new Error(
+                    `${primary} has removed the WAL that this member needs after its rewind`,
+                );
+            return false;
         });
         if (!isOpen) throw new Error("the server does not open after the rewind");
     } finally {

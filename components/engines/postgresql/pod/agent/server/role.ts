@@ -1,7 +1,10 @@
 // The server's configuration file, which has its role. It counts only while the server runs: each start writes it anew.
 
+import { existsSync, renameSync } from "node:fs";
 import { readTextIfAny, storeShared } from "../../../../../pod/shared-files";
+import { nameIn } from "../../leadership/names";
 import type { CommitRule } from "../../leadership/rules";
+import type { ServerSettings } from "../../plans";
 import type { Source } from "../decide/steps";
 import type { Local } from "./local";
 
@@ -14,13 +17,6 @@ export type Role =
           /** Whether the server may not know yet that commits wait again (commits.ts). */
           readonly maySkipWaits: boolean;
       };
-
-/** The name of a member's slot and of its connection in one term. */
-export const nameIn = (term: number, member: string): string =>
-    `t${term}_${member.replaceAll("-", "_")}`;
-
-/** Matches these names, in SQL too. */
-export const OF_A_TERM = /^t\d+_/;
 
 /**
  * No connection has this name. The setting is never empty without need: its checkpointer tells a server that commits must wait, and a busy
@@ -36,7 +32,15 @@ export function standbyNames(term: number, { confirmers, needed, isAsync }: Comm
 
 export const configurationOf = ({ home }: Local): string => `${home}/postgresql.conf`;
 
-const quoted = (value: string) => `'${value.replaceAll(/['\\]/g, "$&$&")}'`;
+/** The file in the data directory with what initdb has chosen. */
+const BASE = "postgresql.base.conf";
+
+const quoted = (value: string) => `'${value.replaceAll(/['\\]/g, "$&$&").replaceAll("\n", "\\n")}'`;
+
+export const linesOf = (settings: ServerSettings): string =>
+    Object.entries(settings)
+        .map(([name, value]) => `${name} = ${quoted(value)}\n`)
+        .join("");
 
 function settingsOf({ name, conninfo }: Local, role: Role): Record<string, string> {
     if (role.is === "primary") {
@@ -52,10 +56,26 @@ function settingsOf({ name, conninfo }: Local, role: Role): Record<string, strin
     };
 }
 
-export function writeRole(local: Local, role: Role): void {
-    const settings = Object.entries({ include: local.settings, ...settingsOf(local, role) });
-    const lines = settings.map(([name, value]) => `${name} = ${quoted(value)}\n`);
-    storeShared(configurationOf(local), `# ${JSON.stringify(role)}\n${lines.join("")}`);
+/** @param first settings for one start, which the next reload takes back. */
+export function textOf(local: Local, role: Role, first: ServerSettings = {}): string {
+    const settings = {
+        include_if_exists: `${local.data.path}/${BASE}`,
+        ...{ ...local.settings(), hba_file: local.access },
+        ...{ ...settingsOf(local, role), ...first },
+    };
+    return `# ${JSON.stringify(role)}\n${linesOf(settings)}`;
+}
+
+export function writeRole(local: Local, role: Role, first?: ServerSettings): void {
+    storeShared(configurationOf(local), textOf(local, role, first));
+}
+
+/** Keeps the settings without the role in the data directory too, where a restore and pg_upgrade read them. */
+export function keepSettings({ data, settings }: Local): void {
+    const [file, base] = [`${data.path}/postgresql.conf`, `${data.path}/${BASE}`];
+    const text = linesOf({ include_if_exists: BASE, ...settings() });
+    if (!existsSync(base) && existsSync(file)) renameSync(file, base);
+    if (readTextIfAny(file) !== text) storeShared(file, text);
 }
 
 export function readRole(local: Local): Role | undefined {

@@ -1,16 +1,18 @@
-// The loop of an agent that runs its server: it reads the record, asks the servers, decides, and takes the steps.
+// One round of an agent that runs its server: it asks the servers, decides, and takes the steps.
 
+import { rmSync } from "node:fs";
 import { isDeepStrictEqual } from "node:util";
 import type { ClusterState, Leadership } from "../../leadership/leadership";
 import { decide } from "../decide/member";
 import type { Memory, Seen } from "../decide/seen";
-import type { Step } from "../decide/steps";
+import { describe, type Step } from "../decide/steps";
 import { awaitConfirmers, enforce } from "./commits";
-import type { Local } from "./local";
+import { copyRequestIn, type Local } from "./local";
 import { releaseData, writeMarker } from "./marker";
 import { observe } from "./observe";
 import { forgetLaterTimelines, keepSlots, promote, reload, start, stop } from "./postmaster";
 import { copy, rewind } from "./rebuild";
+import { keepSettings, readRole, textOf } from "./role";
 
 /** One version of the cluster record. */
 export interface Version {
@@ -21,35 +23,78 @@ export interface Version {
 
 /** The pause between two rounds, in seconds. One change of the record is often followed by the next, so it is short for a while then. */
 const PAUSE = { calm: 0.5, busy: 0.05 };
-const BUSY_SECONDS = 5;
+const BUSY_SECONDS = 3;
+
+/** The time until kube-proxy uses a new address: it writes its rules at most once a second (--iptables-min-sync-period). */
+export const ROUTING_SECONDS = 1;
+
+/** The seconds between two looks for slots that have lost their WAL. */
+const SLOT_SECONDS = 5;
 
 export class Rounds {
+    /** What the last round has seen, and the step that is under way. */
+    public seen: Seen | undefined;
+    public step: Step | undefined;
     private memory: Memory = new Map();
-    private state: ClusterState | undefined;
     private changedAt = -Infinity;
+    /** The configuration that the server was told to read. A step may have written the file without telling it. */
+    private loaded: string | undefined;
+    private slots = { of: "", keptAt: -Infinity };
 
-    public constructor(
-        private readonly local: Local,
-        private readonly read: () => Promise<Version>,
-    ) {}
+    public constructor(private readonly local: Local) {}
 
-    /** Resolves to the seconds until the next round. Rejects if a step fails. */
-    public async next(): Promise<number> {
+    /** For a time without rounds. No condition has lasted through it. */
+    public forget(): void {
+        [this.seen, this.memory, this.loaded] = [undefined, new Map(), undefined];
+    }
+
+    /**
+     * Resolves to the seconds until the next round. Rejects if a step fails.
+     *
+     * @param version the record as it was read just now; `undefined` without an answer.
+     */
+    public async next(version: Version | undefined): Promise<number> {
         const { local } = this;
-        const version = await this.read().catch(() => undefined);
         const seen = await observe(local, version?.state);
         const { steps, memory } = decide(seen, this.memory);
-        this.memory = memory;
+        const { state, now } = seen;
+        if (
+            steps.length > 0 ||
+            state?.successor !== undefined ||
+            !isDeepStrictEqual(state, this.seen?.state)
+        )
+            this.changedAt = now;
+        [this.seen, this.memory] = [seen, memory];
         for (const step of steps) {
-            local.log(`${local.name}: ${step.do}`);
-            await this.perform(step, seen, version);
+            local.log(`${local.name} ${describe(step, state?.leadership)}`);
+            [this.step, this.loaded, this.slots.of] = [step, undefined, ""];
+            await this.perform(step, seen, version).finally(() => (this.step = undefined));
         }
-        const { server, state, now } = seen;
-        if (steps.length === 0 && server.is === "primary" && server.followers)
-            await keepSlots(local, server.term);
-        if (steps.length > 0 || !isDeepStrictEqual(state, this.state)) this.changedAt = now;
-        this.state = state;
+        if (steps.length === 0) await this.tend(seen);
+        // Clients that still come here would stay with a replica.
+        if (steps.some((step) => isSparedAfter(step, seen))) return ROUTING_SECONDS;
         return now < this.changedAt + BUSY_SECONDS ? PAUSE.busy : PAUSE.calm;
+    }
+
+    /** Keeps the slots and the configuration of a running server current: settings, the certificate, and the primary's address. */
+    private async tend({ server, now }: Seen): Promise<void> {
+        const { local } = this;
+        if (server.is === "stopped") return;
+        const of = local.members().join();
+        if (
+            server.is === "primary" &&
+            server.followers &&
+            (of !== this.slots.of || now >= this.slots.keptAt + SLOT_SECONDS)
+        ) {
+            await keepSlots(local, server.term);
+            this.slots = { of, keptAt: now };
+        }
+        const role = readRole(local)!;
+        const text = textOf(local, role);
+        if (text === this.loaded) return;
+        await reload(local, role);
+        keepSettings(local);
+        this.loaded = text;
     }
 
     private async perform(step: Step, seen: Seen, version: Version | undefined): Promise<unknown> {
@@ -79,6 +124,7 @@ export class Rounds {
                 return forgetLaterTimelines(local);
             case "lead": {
                 const { term, rule } = step;
+                rmSync(copyRequestIn(local.home), { force: true });
                 return seen.server.is === "stopped"
                     ? start(local, { is: "primary", term, rule, maySkipWaits: false })
                     : promote(local, term, rule);
@@ -93,4 +139,11 @@ export class Rounds {
                 return copy(local, step, step.marker);
         }
     }
+}
+
+/** Whether the step completes this member's handover, and the successor has enough confirmers without it. */
+function isSparedAfter(step: Step, { self, state }: Seen): boolean {
+    if (step.do !== "write the record" || state?.leadership.primary !== self) return false;
+    const { primary, confirmers, needed } = step.leadership.rules.at(-1)!;
+    return step.leadership.isServing && primary !== self && confirmers.length > needed;
 }

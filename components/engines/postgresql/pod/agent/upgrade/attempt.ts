@@ -3,7 +3,13 @@
 import { mkdirSync, rmSync } from "node:fs";
 import { isMajority } from "../../../../../pod/jobs/job";
 import type { Tools } from "../../../../../pod/pod";
-import { type Changes, type MajorUpgrade, union, without } from "../../../../../pod/record";
+import {
+    type Changes,
+    type ClusterRecord,
+    type MajorUpgrade,
+    union,
+    without,
+} from "../../../../../pod/record";
 import { type Process, STARTED } from "../../../../../pod/runner";
 import { readTextIfAny, writeShared } from "../../../../../pod/shared-files";
 import { waitFor, within } from "../../../../../pod/wait";
@@ -11,11 +17,10 @@ import type { ServerSettings } from "../../plans";
 import { commandOf, type Directory, optionsOf, QUIET } from "../../upgrade/pg-upgrade";
 import { BEAT_SECONDS, isUndecided, silenceWatch } from "../../upgrade/steps";
 import type { Context } from "../context";
+import { stop } from "../server/postmaster";
 
 /** The seconds between two looks at the record. Writes wait for most of them. */
 const LOOK_SECONDS = 0.25;
-/** The time for a container to stop and start again, in seconds. The kubelet delays a repeated restart by up to five minutes. */
-const RESTART_SECONDS = 420;
 const START_SECONDS = 120;
 
 /** The folder with everything that an upgrade puts on the disk. */
@@ -30,10 +35,6 @@ const containerOf = ({ member }: Context): string =>
 export const mayHaveLeftovers = (context: Context): boolean =>
     readTextIfAny(usedFile(context)) === (containerOf(context) || undefined);
 
-/** Ends the server's container, with all of its processes. Patroni stops its server cleanly first. */
-export const endContainer = ({ data }: Context): Promise<unknown> =>
-    data.run(["bash", "-c", "kill -TERM 1"]).catch(() => undefined);
-
 export class Attempt {
     public readonly old: Directory;
     public readonly next: Directory;
@@ -41,8 +42,8 @@ export class Attempt {
     public readonly sockets: string;
     /** The replicas that confirm the first write. With the primary they are a majority. The others run nothing on the new data. */
     public readonly confirming: readonly string[];
-    /** Set while this member waits for its container to start again. */
-    public restarted: (() => void) | undefined;
+    /** Whether this member has stopped its server. No round may start it before this attempt has ended. */
+    public hasStopped = false;
     /** Set while pg_upgrade runs. If it is killed, the server that it has started goes on. */
     public mayLeaveServer = false;
     private readonly servers: Process[] = [];
@@ -69,7 +70,7 @@ export class Attempt {
 
     /** Changes the upgrade in the record, together with other fields. Rejects if it is decided, or no longer wanted. */
     public async change(
-        change: (upgrade: MajorUpgrade) => Partial<MajorUpgrade>,
+        change: (upgrade: MajorUpgrade, record: ClusterRecord) => Partial<MajorUpgrade>,
         others: Changes = {},
     ): Promise<void> {
         await this.context.member.changeRecord((record) => {
@@ -78,7 +79,7 @@ export class Attempt {
             if (record.wantedMajor !== upgrade.major) {
                 throw new Error(`a newer update asks for PostgreSQL ${record.wantedMajor}`);
             }
-            return { ...others, upgrade: { ...upgrade, ...change(upgrade) } };
+            return { ...others, upgrade: { ...upgrade, ...change(upgrade, record) } };
         });
     }
 
@@ -119,14 +120,12 @@ export class Attempt {
         return found;
     }
 
-    /** Stops Patroni and its server. The next container waits for the end of this attempt, so nothing starts that server meanwhile. */
     public async stopServer(): Promise<void> {
-        const restarted = new Promise<void>((resolve) => (this.restarted = resolve));
-        await endContainer(this.context);
-        await within(RESTART_SECONDS, restarted);
+        this.hasStopped = true;
+        await this.context.exclusively(() => stop(this.context.local));
     }
 
-    /** The programs for the time in which Patroni does not run. Unless {@link stopPrograms} has ended them, the container is restarted. */
+    /** The programs for the time in which the member's server does not run. Unless {@link stopPrograms} has ended them, the container is restarted. */
     public async tools(): Promise<Tools> {
         const tools = await this.context.member.pod.tools();
         writeShared(usedFile(this.context), containerOf(this.context));
@@ -140,7 +139,7 @@ export class Attempt {
         if (!this.mayLeaveServer) rmSync(usedFile(this.context), { force: true });
     }
 
-    /** Starts a server without Patroni. Resolves when it accepts connections, or follows a primary. */
+    /** Starts a server that the rounds do not know. Resolves when it accepts connections, or follows a primary. */
     public async startServer(
         tools: Tools,
         { major, path }: Directory,

@@ -43,7 +43,7 @@ export async function pack(old: string, next: string, file: string): Promise<voi
         if (path === relation && !existsSync(`${next}/${path}_init`)) relations += `${path}\n`;
     }
     writeShared(`${next}/${RELATIONS}`, relations);
-    // Patroni gives the replicas their slots.
+    // The replicas make their own slots (../slots.ts).
     async function* packed() {
         for await (const path of pathsIn(next)) {
             if (!path.startsWith("pg_replslot/") && !isLinked(`${next}/${path}`)) yield `${path}\n`;

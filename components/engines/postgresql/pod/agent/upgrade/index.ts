@@ -1,17 +1,14 @@
 // A member in a major upgrade (../../upgrade/steps.ts). An attempt lives in the agent's memory. A member that has lost it ends the attempt,
-// and its next start finishes or undoes the upgrade on the disk, as the record has decided.
+// and then finishes or undoes the upgrade on the disk, as the record has decided.
 
 import { existsSync, renameSync } from "node:fs";
-import { podOf } from "../../../../../plan/names";
-import { isConflict } from "../../../../../pod/kubernetes";
 import { messageOf, Refused } from "../../../../../pod/log";
 import { type ClusterRecord, type MajorUpgrade, union } from "../../../../../pod/record";
-import { NO_LAST_LEADER } from "../../dcs";
 import { finishUpgrade, MARK, WITHOUT_MARK } from "../../upgrade/afterwards";
-import { failed, isUndecided } from "../../upgrade/steps";
+import { failed, isUndecided, stopsWrites } from "../../upgrade/steps";
 import type { Context } from "../context";
-import type { Term } from "../write-address";
-import { Attempt, endContainer, folderOf, mayHaveLeftovers, newDataOf } from "./attempt";
+import { store } from "../server/marker";
+import { Attempt, folderOf, mayHaveLeftovers, newDataOf } from "./attempt";
 import { leadUpgrade } from "./primary";
 import { followUpgrade } from "./replica";
 
@@ -19,88 +16,94 @@ import { followUpgrade } from "./replica";
 const REINDEX_SECONDS = 24 * 3600;
 
 export class Upgrades {
-    private running: { readonly attempt: Attempt; readonly end: Promise<boolean> } | undefined;
-    private finishedIn: Term | undefined;
+    private running: { readonly attempt: Attempt; readonly end: Promise<void> } | undefined;
+    /** Whether the data directory is the one that the last attempt has decided on. */
+    private isSettled = false;
+    private finishedIn: object | undefined;
 
     public constructor(private readonly context: Context) {}
 
-    /** The regular work while Patroni runs. `term` is set while this member leads. */
-    public async round(term: Term | undefined): Promise<void> {
+    /** The regular work. `leading` is set while this member takes writes, and differs between two such times. */
+    public async round(leading: object | undefined): Promise<void> {
         await this.followRecord();
-        // A term has its timeline when the promotion is complete.
-        if (term?.timeline === undefined) return;
+        if (!leading) return;
         const isAsked = this.context.member.record.upgrade?.step === "committed";
-        if (term === this.finishedIn && !isAsked) return;
+        if (leading === this.finishedIn && !isAsked) return;
         await this.finish(isAsked);
-        this.finishedIn = term;
+        this.finishedIn = leading;
+    }
+
+    /** Whether no round may start or stop the server now. `record` is `undefined` if the API server does not answer. */
+    public async holdsServer(record: ClusterRecord | undefined): Promise<boolean> {
+        if (this.running?.attempt.hasStopped) return true;
+        if (!this.running && this.isUnsettled) {
+            if (record) await this.settle("the agent of");
+            return true;
+        }
+        return stopsWrites(record ?? this.context.member.record);
+    }
+
+    /** Runs first when the server's container starts. */
+    public async beforeStart(): Promise<void> {
+        const { member } = this.context;
+        if (this.running) {
+            const { attempt, end } = this.running;
+            await this.fail(attempt.upgrade, `the server of ${member.name} was restarted`);
+            await end;
+        }
+        if (this.isUnsettled) await this.settle("the pod of");
+    }
+
+    private get isUnsettled(): boolean {
+        return !this.isSettled && existsSync(folderOf(this.context));
     }
 
     private async followRecord(): Promise<void> {
-        const { member, data } = this.context;
+        const { member, data, server } = this.context;
         const isQuiet = !isUndecided(member.record.upgrade);
         const hasFiles = existsSync(folderOf(this.context));
-        if (this.running || (isQuiet && !hasFiles)) return;
+        if (this.running || this.isUnsettled || !member.isStarted || (isQuiet && !hasFiles)) return;
         const { upgrade, members } = await member.readRecord();
-        // Only a running Patroni shows that the last start has finished or undone the upgrade on the disk.
-        if (!(await this.context.members.answers(member.name))) return;
         if (!isUndecided(upgrade)) {
-            if (hasFiles) await data.removeFolder(folderOf(this.context));
+            if (hasFiles && (await server.answers()))
+                await data.removeFolder(folderOf(this.context));
         } else if (upgrade.step === "check" && !upgrade.ready.includes(member.name)) {
             const attempt = new Attempt(this.context, upgrade, members);
             const end = this.takePart(attempt).finally(() => (this.running = undefined));
-            this.running = { attempt, end };
+            [this.running, this.isSettled] = [{ attempt, end }, false];
         } else {
             await this.fail(upgrade, `the agent of ${member.name} was restarted`);
         }
     }
 
-    /** Runs first when the server's container starts. Resolves to whether all members start now, after a committed upgrade. */
-    public async beforeStart(): Promise<boolean> {
-        const { member } = this.context;
-        const isCommitted = await this.awaitAttempt();
+    /** Ends an attempt that is undecided, and gives the member the data directory that the record has decided on. */
+    private async settle(restarted: "the agent of" | "the pod of"): Promise<void> {
+        const { member, data } = this.context;
+        const { upgrade: before } = await member.readRecord();
+        const upgrade =
+            before &&
+            (await this.fail(before, `${restarted} ${member.name} was restarted`)).upgrade;
         if (mayHaveLeftovers(this.context)) {
-            await endContainer(this.context);
+            await member.endContainer();
             throw new Error("programs of an upgrade may still run, so its container is restarted");
         }
-        if (!existsSync(folderOf(this.context))) return false;
-        const { upgrade } = await member.readRecord();
-        const record = upgrade
-            ? await this.fail(upgrade, `${member.name} was restarted`)
-            : member.record;
-        if (record.upgrade && ["committed", "done"].includes(record.upgrade.step)) {
-            this.switchData();
-            await this.renewNotes(record, record.upgrade);
-            return isCommitted;
-        }
-        this.context.data.restoreControlFile();
-        return false;
+        if (upgrade && ["committed", "done"].includes(upgrade.step)) this.switchData(upgrade);
+        else data.restoreControlFile();
+        this.isSettled = true;
     }
 
-    private async awaitAttempt(): Promise<boolean> {
-        const { member } = this.context;
-        if (!this.running) return false;
-        const { attempt, end } = this.running;
-        if (attempt.restarted) attempt.restarted();
-        else await this.fail(attempt.upgrade, `the server of ${member.name} was restarted`);
-        const waiting = member.waitBecause(`is being upgraded to PostgreSQL ${attempt.next.major}`);
-        return (await Promise.all([end, waiting]))[0];
-    }
-
-    /** Resolves to whether this member has seen the commit. */
-    private async takePart(attempt: Attempt): Promise<boolean> {
+    private async takePart(attempt: Attempt): Promise<void> {
         const { member } = this.context;
         try {
             await attempt.prepare();
             const part = attempt.upgrade.primary === member.name ? leadUpgrade : followUpgrade;
             await attempt.whileBeating(part(attempt));
-            return true;
         } catch (error) {
             const reason = `${error instanceof Refused ? "" : `${member.name}: `}${messageOf(error)}`;
             member.log(`the upgrade does not go on: ${reason}`);
             // The next round, or the next start, tries this again.
             await this.fail(attempt.upgrade, reason).catch(() => undefined);
             await attempt.stopPrograms().catch(() => undefined);
-            return false;
         }
     }
 
@@ -108,37 +111,16 @@ export class Upgrades {
         return this.context.member.changeRecord(failed(upgrade, reason));
     }
 
-    private switchData(): void {
-        const { data } = this.context;
+    private switchData({ term, primary }: MajorUpgrade): void {
+        const { data, local, member } = this.context;
         const next = newDataOf(this.context);
         if (!existsSync(next)) return;
         if (existsSync(data.path)) renameSync(data.path, `${folderOf(this.context)}/old`);
+        store(local, {
+            marker: { history: [{ number: term!, start: 0 }], isPrimary: primary === member.name },
+        });
         renameSync(next, data.path);
         data.syncParent();
-    }
-
-    /**
-     * Patroni's notes are about the old data, and it would refuse the new one. The first member that comes here replaces them, the
-     * identity last. The primary gets the lock, so the members need no election.
-     */
-    private async renewNotes({ clusterId }: ClusterRecord, upgrade: MajorUpgrade): Promise<void> {
-        const { dcs } = this.context;
-        const [leader, sync] = await Promise.all([dcs.read("leader"), dcs.read("sync")]);
-        const config = await dcs.read("config");
-        if (config.initialize !== upgrade.from) return;
-        try {
-            const positions = { optime: null, slots: null, retain_slots: null };
-            await dcs.change("sync", NO_LAST_LEADER, sync.version);
-            await dcs.change(
-                "leader",
-                { ...positions, leader: podOf(upgrade.primary) },
-                leader.version,
-            );
-            await dcs.change("config", { initialize: clusterId, history: null }, config.version);
-        } catch (error) {
-            if (!isConflict(error)) throw error;
-            await this.renewNotes(this.context.member.record, upgrade);
-        }
     }
 
     /** Each leader looks once whether an upgrade has left work, and again when the job asks for another try. */

@@ -5,6 +5,8 @@ import { Refused } from "../../../../../pod/log";
 import { without } from "../../../../../pod/record";
 import { waitFor } from "../../../../../pod/wait";
 import { ARCHIVE_SLOT } from "../../backup/slot";
+import { NO_LEADERSHIP } from "../../leadership/leadership";
+import { leadershipOf, withLeadership } from "../../leadership/record";
 import { quoteName } from "../../sql";
 import { hideStale, marking, readOwners } from "../../upgrade/afterwards";
 import type { Hidden } from "../../upgrade/indexes";
@@ -13,8 +15,9 @@ import { OwnersCode } from "../../upgrade/owners";
 import { commandOf, copyConfiguration, createTarget } from "../../upgrade/pg-upgrade";
 import { originLimitOf, pgUpgrade } from "../../upgrade/pg-upgrade";
 import { SILENT_SECONDS } from "../../upgrade/steps";
+import { CHECKPOINT_SECONDS } from "../handover";
 import { OwnServer } from "../own-server";
-import { CHECKPOINT_SECONDS, drainPooler } from "../stop";
+
 import { type Attempt, folderOf } from "./attempt";
 import { pack } from "./catalogue";
 import { TRIAL_SECONDS, trySchema } from "./trial";
@@ -76,14 +79,20 @@ async function awaitArchive({ context: { server, clock } }: Attempt): Promise<vo
 
 /** The server ends only when each replica that streams has received its last checkpoint. */
 async function stop(attempt: Attempt): Promise<void> {
-    const { member, members, data } = attempt.context;
+    const { member, members, data, pooler } = attempt.context;
     const view = await members.view(await member.readRecord());
     const behind = without(attempt.members, ...view.upToDate);
     if (view.leader !== member.name) throw new Error("it does not lead any more");
     if (behind.length > 0) throw new Error(`${behind.join(", ")} does not follow it closely`);
-    await attempt.change(() => ({ step: "stop", ready: [] }));
+    // From this write on no round decides anything, so the term stays.
+    await attempt.change((_, record) => {
+        const { primary, votes, term } = leadershipOf(record);
+        if (primary !== member.name || votes || record.successor)
+            throw new Error("it does not lead any more");
+        return { step: "stop", ready: [], term: term + 1 };
+    });
     member.log(`${member.name} stops for the upgrade to PostgreSQL ${attempt.next.major}`);
-    await drainPooler(attempt.context);
+    await pooler.pause("writes");
     await attempt.stopServer();
     const control = await data.control();
     if (control("Database cluster state") !== "shut down") {
@@ -168,13 +177,26 @@ async function confirm(attempt: Attempt, before: Before, seconds: number): Promi
     return hidden;
 }
 
-/** The new data has another system identifier, and its timelines begin again. */
+/** The new data has another system identifier, and its history begins again. The confirming replicas have its one write. */
 async function commit(attempt: Attempt, { closed }: Hidden): Promise<void> {
     const { context, next } = attempt;
     const control = await context.data.run(commandOf(next.major, "pg_controldata", next.path));
     const clusterId = /^Database system identifier: *(\d+)$/m.exec(control)![1]!;
+    const record = await context.member.readRecord();
+    const [{ primary }, term] = [attempt.upgrade, record.upgrade!.term!];
+    const rule = {
+        ...{ primary, confirmers: without(attempt.members, primary).sort() },
+        ...{ needed: attempt.confirming.length, isAsync: record.durability === "async" },
+    };
+    const leadership = {
+        ...NO_LEADERSHIP,
+        term,
+        primary,
+        history: [{ number: term, start: 0 }],
+        rules: [rule],
+    };
     await attempt.change(() => ({ step: "committed", isClosed: closed.length > 0 }), {
         ...{ clusterId, major: next.major },
-        ...{ timelines: {}, positions: {}, elected: "", copying: "" },
+        ...withLeadership(record, leadership),
     });
 }

@@ -8,7 +8,7 @@ import { withSession } from "../../network";
 import type { Session } from "../../session";
 import { commandOf } from "../../upgrade/pg-upgrade";
 import { isUndecided, SILENT_SECONDS } from "../../upgrade/steps";
-import { CHECKPOINT_SECONDS } from "../stop";
+import { CHECKPOINT_SECONDS } from "../handover";
 import type { Attempt } from "./attempt";
 import { unpack } from "./catalogue";
 import { packOf } from "./primary";

@@ -1,6 +1,5 @@
 // The first copy: the old database as of the first byte of a new replication slot, in a new data directory.
 
-import { readFileSync } from "node:fs";
 import { isDeepStrictEqual } from "node:util";
 import type { BackupContext } from "../../../../../pod/backup/database";
 import type { Opened } from "../../../../../pod/backup/opened";
@@ -10,8 +9,9 @@ import { refuseDifferences } from "../../../../../pod/backup/migration/differenc
 import { refuseObstacles, type Source } from "../../../../../pod/backup/migration/source";
 import { FOLDERS } from "../../../../../pod/backup/task";
 import type { Clock } from "../../../../../pod/wait";
-import { FOLLOWER, adminCreation } from "../../accounts";
-import { FORM, opened, startServer } from "../recover";
+import { FOLLOWER, accountsCreation } from "../../accounts";
+import { INITDB_OPTIONS } from "../../plans";
+import { opened, startServer } from "../recover";
 import { describe, pairsOf, propertiesOfNew, propertiesOfOld } from "./description";
 import { BOOTSTRAP, load } from "./dump";
 import { lifting } from "./forced";
@@ -73,23 +73,15 @@ export async function copy(
     };
 }
 
-/** A new server as Patroni would make it. Every role can log in by its socket. */
+/** A new server as a member would make it. Every role can log in by its socket. */
 async function initialise(context: BackupContext, data: string) {
     const { runner } = context;
-    const { bootstrap } = JSON.parse(readFileSync(FORM, "utf8")) as {
-        bootstrap: { initdb: (string | Record<string, string>)[] };
-    };
-    const options = bootstrap.initdb.flatMap((option) =>
-        typeof option === "string"
-            ? `--${option}`
-            : Object.entries(option).map((pair) => `--${pair.join("=")}`),
-    );
     await runner.run([
         "initdb",
         `--pgdata=${data}`,
         `--username=${BOOTSTRAP}`,
         "--no-sync",
-        ...options,
+        ...INITDB_OPTIONS,
     ]);
     const server = await startServer(context, data, {
         hba_file: runner.file("loading_hba.conf", "local all all trust\n"),
@@ -227,22 +219,10 @@ async function copyDatabaseRights(
         COMMENT ON DATABASE ${database} IS ${comment}; REVOKE ALL ON DATABASE ${database} FROM PUBLIC, ${owner}; ${grants.join(" ")}`);
 }
 
-/** Creates Quorum's accounts, as Patroni and the agent do for an empty cluster. */
-async function createAccounts(passwordOf: (account: string) => string): Promise<void> {
-    // patroni/postgresql/bootstrap.py
-    const functions = [
-        "pg_ls_dir(text, boolean, boolean)",
-        "pg_stat_file(text, boolean)",
-        "pg_read_binary_file(text)",
-        "pg_read_binary_file(text, bigint, bigint, boolean)",
-    ];
-    await Session.with(local("postgres"), async (target) => {
-        for (const statement of adminCreation(passwordOf("admin"))) await target.run(statement);
-        await target.run(
-            `CREATE ROLE replication LOGIN REPLICATION; CREATE ROLE rewind LOGIN; GRANT EXECUTE ON FUNCTION ${functions.join()} TO rewind`,
-        );
+const createAccounts = (passwordOf: (account: string) => string): Promise<void> =>
+    Session.with(local("postgres"), async (target) => {
+        for (const statement of accountsCreation(passwordOf)) await target.run(statement);
     });
-}
 
 /** Copies the settings, compares all definitions, and gives the follower its rights. */
 function complete(

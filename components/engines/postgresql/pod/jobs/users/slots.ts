@@ -1,61 +1,94 @@
-// The slots of quorum:logicalDecoding. Patroni creates them on the primary, copies them to the replicas, and drops slots that it does not know.
+// The slots of quorum:logicalDecoding. This job creates them on the primary, and the replicas' agents copy those that the record names.
+//
+// A slot that the record names is never created again: its reader would go on without the changes in between.
 
 import type { UsersJob } from "../../../../../pod/jobs/verbs";
-import { Refused } from "../../../../../pod/log";
-import { Dcs, settingsOf } from "../../dcs";
-import type { Members } from "../../members";
+import { messageOf, Refused } from "../../../../../pod/log";
+import { union, without } from "../../../../../pod/record";
+import { type Members, superuserLogin } from "../../members";
+import { type Network, withSession } from "../../network";
 import type { UsersPart } from "../../plans";
 
-/** The time for Patroni to create or drop a slot, in seconds. It restarts a replica's server to give it one. */
-const SLOT_SECONDS = 120;
+/** The time for a replica to copy a slot, in seconds. It restarts its server for that. */
+const COPY_SECONDS = 30;
 
 const SLOTS = `SELECT slot_name AS name, database, plugin FROM pg_replication_slots WHERE slot_type = 'logical' AND slot_name = ANY ($1)`;
 
 type Slot = Record<"name" | "database" | "plugin", string>;
 
-/** Resolves when every member that runs has the planned slots, and none that was removed. The result has sentences about the rest. */
+/** Resolves when the primary has the planned slots, and none that was removed. The result has sentences about replicas that lack one. */
 export async function configureSlots(
     job: UsersJob<UsersPart>,
     members: Members,
+    network: Network,
 ): Promise<string[]> {
-    const dcs = new Dcs(job.pod);
+    const { pod } = job;
     const { slots } = job.plan.own;
-    const wanted = Object.keys(slots);
-    const what = "Patroni does not take the slots";
-    const before = await job.retry(what, async () => settingsOf(await dcs.read("config")));
-    const names = [...new Set([...(before.quorum_slots ?? []), ...wanted])];
-    if (names.length === 0) return [];
-
+    const [wanted, known] = [Object.keys(slots), (await job.readRecord()).slots];
+    if (wanted.length + known.length === 0) return [];
     await job.step("change the logical slots");
-    const entries = names.map((name) => [
-        name,
-        slots[name] ? { type: "logical", ...slots[name] } : null,
-    ]);
-    await job.change(what, () =>
-        dcs.configure({ slots: Object.fromEntries(entries), quorum_slots: names }),
+    const ask = <Row extends object>(database: string, text: string, ...values: unknown[]) =>
+        withSession(network, superuserLogin(pod, pod.serviceHost(), database), (session) =>
+            session.rows<Row>(text, ...values),
+        );
+    const refusing = (name: string, remedy: string) => (error: unknown) => {
+        throw new Refused(
+            `the logical slot ${name} cannot be changed (${messageOf(error)}). ${remedy}, and run pulumi up again.`,
+        );
+    };
+    const found = await job.retry("the primary does not list its slots", () =>
+        ask<Slot>("postgres", SLOTS, union(known, wanted)),
     );
-    const isPlanned = ({ name, database, plugin }: Slot) =>
-        slots[name]?.database === database && slots[name].plugin === plugin;
+    const kept = found.filter(
+        ({ name, database, plugin }) =>
+            slots[name]?.database === database && slots[name].plugin === plugin,
+    );
+    const dropped = found.filter((slot) => !kept.includes(slot)).map(({ name }) => name);
+    for (const name of dropped)
+        await ask("postgres", "SELECT pg_drop_replication_slot($1)", name).catch(
+            refusing(name, "Stop its reader"),
+        );
+    const { slots: created } = await job.changeRecord({
+        slots: without(known, ...dropped).filter((name) => name in slots),
+    });
+    for (const name of without(wanted, ...created, ...kept.map((slot) => slot.name))) {
+        const { database, plugin } = slots[name]!;
+        await ask(
+            database,
+            "SELECT pg_create_logical_replication_slot($1, $2)",
+            name,
+            plugin,
+        ).catch(
+            refusing(name, "Name an image with its plugin, or end the transaction that delays it"),
+        );
+    }
+    await job.changeRecord({ slots: wanted });
+    return lackingReplicas(
+        job,
+        members,
+        without(wanted, ...without(created, ...kept.map((slot) => slot.name))),
+    );
+}
+
+async function lackingReplicas(
+    job: UsersJob<UsersPart>,
+    members: Members,
+    names: readonly string[],
+): Promise<string[]> {
     const remarks: string[] = [];
     for (const member of job.record.members) {
         if (!(await members.answers(member))) {
             remarks.push(`${member} does not answer, and gets its slots when it is back`);
             continue;
         }
-        const differ = `the logical slots of ${member} differ from quorum:logicalDecoding.slots`;
-        const found = await job.waitUpTo(SLOT_SECONDS, differ, async () => {
-            const rows = await members.rows<Slot>(member, SLOTS, names);
-            return rows.length === wanted.length && rows.every(isPlanned);
-        });
-        if (!found) {
-            throw new Refused(
-                `${differ}. The image may lack a plugin, a long transaction may delay a new slot, or a reader may still use a removed one. ` +
-                    `The log of ${member} says which; run pulumi up again when that is fixed.`,
+        const hasAll = async () => {
+            const status = await members.statusOf(member);
+            return status && without(names, ...status.slots).length === 0;
+        };
+        if (!(await job.waitUpTo(COPY_SECONDS, `${member} lacks a logical slot`, hasAll)))
+            remarks.push(
+                `${member} lacks a logical slot until its reader has caught up, so a failover to ${member} would lose that slot`,
             );
-        }
     }
-    await job.change(what, () =>
-        dcs.configure({ quorum_slots: wanted.length > 0 ? wanted : null }),
-    );
     return remarks;
 }

@@ -170,7 +170,7 @@ export function usersVerbs(job: UsersJob<UsersPart>, network: Network): UsersVer
                 },
                 { database: database.name },
             ),
-        finish: () => configureSlots(job, new Members(pod, network)),
+        finish: () => configureSlots(job, new Members(pod, network), network),
         setPasswords: (passwords) =>
             change(
                 passwords.map(

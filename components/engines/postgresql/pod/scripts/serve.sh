@@ -1,0 +1,15 @@
+#!/usr/bin/env bash
+# The first process of the server's container. The agent starts and stops the server through runner.sh, so the server outlasts the agent, and
+# the container outlasts the server. Argument: the data directory.
+set -u
+
+stop() {
+  # Without this file the agent starts no server any more.
+  rm -f "${QUORUM_RUN:-/quorum/run}/command"
+  # SIGINT is a fast shutdown: the server disconnects its clients, writes a checkpoint, and sends its last WAL to the replicas.
+  read -r pid <"$1/postmaster.pid" && kill -INT "$pid" && while kill -0 "$pid"; do sleep 0.05; done
+  exit 0
+} 2>/dev/null
+trap 'stop "$1"' TERM INT
+
+while true; do sleep 3600 & wait $!; done
