@@ -86,4 +86,5 @@ export function doubtOf(engine: Engine, image: string, version?: string): string
 }
 
 const isVendorsOf = (engine: Engine, image: string): boolean =>
-    repositoryOf(engine.image(engine.defaultVersion)) === repositoryOf(image);
+    repositoryOf(engine.image(engine.defaultVersion)) === repositoryOf(image) ||
+    engine.versionOfRepository?.(repositoryOf(image)) !== undefined;

@@ -41,9 +41,8 @@ describe("an image", () => {
         "that Quorum chooses for %s has the version that it was chosen for",
         (name) => {
             const engine = engineOf(name);
-            expect(versionOfImage(engine, engine.image(engine.defaultVersion))).toBe(
-                engine.defaultVersion,
-            );
+            const written = versionOfImage(engine, engine.image(engine.defaultVersion));
+            expect(`${written}.`.startsWith(`${engine.defaultVersion}.`)).toBe(true);
         },
     );
 

@@ -89,7 +89,13 @@ describe("a configuration is refused", () => {
         [{ ...DUMPED, origin: { server } }, /^origin: must be an archive for CockroachDB/],
         [{ ...DUMPED, origin: { cluster: "shop" } }, /^origin: must be an archive for CockroachDB/],
         [
-            { engine: "postgresql", version: "18", replicas: 2, origin: { server } },
+            {
+                engine: "postgresql",
+                version: "18",
+                replicas: 2,
+                durability: "async",
+                origin: { server },
+            },
             /^durability: can lose rows of quorum:origin.server in a failover/,
         ],
         [{ origin: {} }, /^origin: needs one of archive, cluster, server/],

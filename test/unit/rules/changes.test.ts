@@ -411,8 +411,10 @@ describe("a specification that an older release stored", () => {
     const specs = ENGINE_NAMES.map((engine) => {
         const addons = engine === "mysql" || engine === "postgresql" ? ["kine" as const] : [];
         const allowChanges = engine === "mysql" ? ["trust:kine"] : [];
-        return acceptSpec({ name: "orders", engine, zones: ["a", "b", "c"], addons, allowChanges })
-            .spec;
+        // The image names the minor version, so a specification without a version gets that.
+        const version = engine === "postgresql" ? { version: "18.7", image: "postgres:18.7" } : {};
+        const zones = ["a", "b", "c"];
+        return acceptSpec({ name: "orders", engine, zones, addons, allowChanges, ...version }).spec;
     });
     const required = ["name", "engine", "zones", "addons", "allowChanges"];
     const missing = specs.flatMap((spec) =>
@@ -465,7 +467,7 @@ describe("less safety", () => {
     });
     test("is refused if only a default would cause it", () => {
         expect(messageOf(postgresql(3), postgresql(2), unset)).toContain(
-            "Choose one: pulumi config set quorum:durability quorum, or async.",
+            "Choose one: pulumi config set quorum:durability quorum, or preferred.",
         );
     });
     test("is accepted if it is asked for", () => {

@@ -43,7 +43,7 @@ const claim = (name: string) => ({ name, size: "10Gi", isBound: true, isLeaving:
 const reachedBy = (asked: ClusterSpecInput, stack = "quorum/prod") => ({
     reached: { stack, asked, specification: acceptSpec(asked).spec },
 });
-const RECORD = { ...EMPTY_RECORD, clusterId: "1", members: NAMES };
+const RECORD = { ...EMPTY_RECORD, clusterId: "1", members: NAMES, durability: "quorum" };
 const healthy: Running = {
     namespace: { "app.kubernetes.io/instance": "orders", "app.kubernetes.io/part-of": "quorum" },
     record: RECORD,
@@ -902,7 +902,7 @@ describe("the defaults of another release", () => {
         const { spec } = acceptSpec(postgresql);
         const reached = { stack: "", asked: postgresql, specification: spec };
         const one = withOriginalDefaults({ ...postgresql, replicas: 1 }, { ...healthy, reached });
-        expect(acceptSpec(one).spec.durability).toBe("async");
+        expect(acceptSpec(one).spec.durability).toBe("preferred");
     });
 });
 

@@ -412,7 +412,7 @@ describe("a complete specification", () => {
         };
         expect(choices({})).toEqual({ replication: "group" });
         expect(choices({ engine: "postgresql" })).toEqual({ durability: "quorum" });
-        expect(choices({ engine: "postgresql", replicas: 2 })).toEqual({ durability: "async" });
+        expect(choices({ engine: "postgresql", replicas: 2 })).toEqual({ durability: "preferred" });
         expect(choices({ engine: "mongodb" })).toEqual({});
     });
 
