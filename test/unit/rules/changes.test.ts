@@ -412,7 +412,8 @@ describe("a specification that an older release stored", () => {
         const addons = engine === "mysql" || engine === "postgresql" ? ["kine" as const] : [];
         const allowChanges = engine === "mysql" ? ["trust:kine"] : [];
         // The image names the minor version, so a specification without a version gets that.
-        const version = engine === "postgresql" ? { version: "18.7", image: "postgres:18.7" } : {};
+        const version =
+            engine === "postgresql" ? { version: "18.7", image: "postgres:18.7-trixie" } : {};
         const zones = ["a", "b", "c"];
         return acceptSpec({ name: "orders", engine, zones, addons, allowChanges, ...version }).spec;
     });

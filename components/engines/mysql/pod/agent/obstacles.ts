@@ -46,7 +46,8 @@ const HOLDER = `(SELECT processlist_user FROM performance_schema.threads WHERE n
     AND processlist_user NOT IN (${OWN_USERS.map(quoteString).join()}) GROUP BY 1 ORDER BY COUNT(*) DESC LIMIT 1)`;
 
 /** Only clients' commits count: an idle thread of a group keeps the state of its last commit (seen on 9.7.4). */
-const FINDINGS = `SELECT @@global.read_only AS isReadOnly, @@global.super_read_only AS isSuperReadOnly,
+const FINDINGS = `WITH holder (name) AS ${HOLDER}
+    SELECT @@global.read_only AS isReadOnly, @@global.super_read_only AS isSuperReadOnly,
     @@global.offline_mode AS isOffline, @@global.transaction_read_only AS beginsReadOnly,
     JSON_OBJECT('sync_binlog', @@global.sync_binlog, 'innodb_flush_log_at_trx_commit', @@global.innodb_flush_log_at_trx_commit) AS flushing,
     EXISTS (SELECT 1 FROM performance_schema.threads WHERE name LIKE 'thread/group_rpl/THD_primary_election%')
@@ -55,8 +56,8 @@ const FINDINGS = `SELECT @@global.read_only AS isReadOnly, @@global.super_read_o
     (SELECT variable_value - 1 FROM performance_schema.global_status WHERE variable_name = 'Threads_connected') AS connections,
     @@global.max_connections AS mostConnections,
     (SELECT JSON_ARRAYAGG(id) FROM (SELECT processlist_id AS id FROM performance_schema.threads
-        WHERE processlist_user = ${HOLDER} AND processlist_command = 'Sleep'
-        ORDER BY processlist_time DESC LIMIT ${MOST_SESSIONS}) oldest) AS idle, ${HOLDER} AS holder,
+        WHERE processlist_user = (SELECT name FROM holder) AND processlist_command = 'Sleep'
+        ORDER BY processlist_time DESC LIMIT ${MOST_SESSIONS}) oldest) AS idle, (SELECT name FROM holder) AS holder,
     (SELECT JSON_OBJECT('id', processlist_id, 'user', processlist_user)
         FROM performance_schema.metadata_locks JOIN performance_schema.threads ON thread_id = owner_thread_id
         WHERE object_type = 'GLOBAL' AND lock_type = 'SHARED' AND processlist_id IS NOT NULL
