@@ -88,6 +88,8 @@ export class Upgrading {
     public static async start(bench: Bench): Promise<Upgrading> {
         const cluster = new Upgrading();
         const { root, pod, api } = cluster.scene;
+        cluster.scene.mount("credentials", { "admin-password": "", "superuser-password": "" });
+        cluster.scene.mount("certificates", { "ca.crt": "", "node.crt": "", "node.key": "" });
         for (const name of ["", ...readdirSync(root)])
             chownSync(`${root}/${name}`, DATABASE_USER_ID, DATABASE_USER_ID);
         const container = await bench.start({
