@@ -73,7 +73,14 @@ export const takenBack = (release: Release): Step => ({
             return true;
         });
         expect((await recordIn(cluster)).durability).toBe("");
-        succeeded(await stack.upWith(program, { ...config, ...release.config }, "--refresh"));
+        const allowChanges = [`membersAway:${(await recordIn(cluster)).members.join()}`];
+        succeeded(
+            await stack.upWith(
+                program,
+                { ...config, ...release.config, allowChanges },
+                "--refresh",
+            ),
+        );
         expect(await namespace.names("pods", "cluster-name")).toHaveLength(3);
     },
 });

@@ -2,7 +2,10 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import { setTimeout } from "node:timers/promises";
 import { afterAll, afterEach, beforeAll, describe, expect, test } from "vitest";
-import type { Durability } from "../../../components/engines/postgresql/pod/leadership/leadership.js";
+import {
+    type Durability,
+    withElection,
+} from "../../../components/engines/postgresql/pod/leadership/leadership.js";
 import { soon } from "../../harness/servers/waiting.js";
 import { Deciders, type Machine } from "./deciders.js";
 
@@ -118,6 +121,60 @@ describe("three members", () => {
             /gives up its data.*\n.* copies the data/,
         );
     });
+
+    test("copy a replica with a tablespace beside its data, while it is the only confirmer", async () => {
+        for (const each of cluster.machines)
+            await each.rows("COPY (SELECT) TO PROGRAM 'cat; mkdir /quorum/data/space'");
+        await cluster.primary.rows("CREATE TABLESPACE space LOCATION '/quorum/data/space'");
+        await cluster.primary.rows("CREATE TABLE public.apart TABLESPACE space AS SELECT 1 AS id");
+        const [copied, away] = cluster.replicas as [Machine, Machine];
+        await soon(() => copied.rows("TABLE public.apart")).toHaveLength(1);
+        await away.kill();
+        const { length } = copied.log;
+        await copied.rows("COPY (SELECT) TO '/run/quorum/copy-wanted'");
+        await cluster.until("the copy", () => copied.log.slice(length).includes("has the data"));
+        expect(copied.log.slice(length)).not.toContain("gives up its data");
+        const where =
+            "SELECT pg_tablespace_location(oid) FROM pg_tablespace, public.apart WHERE spcname = 'space'";
+        await soon(() => copied.rows(where)).toEqual([
+            { pg_tablespace_location: "/quorum/data/space" },
+        ]);
+        await away.start();
+    });
+
+    test.each(["the primary", "a replica"])(
+        "elect without %s although none accepts a connection, because many subtransactions were open",
+        async (lost) => {
+            const [former, replicas] = [cluster.primary, cluster.replicas];
+            const many =
+                "BEGIN; LOCK public.rows;" +
+                "SAVEPOINT s; SELECT pg_logical_emit_message(true, 'test', '');".repeat(70);
+            const overflows =
+                "SELECT FROM pg_stat_get_backend_idset() id, pg_stat_get_backend_subxact(id) WHERE subxact_overflowed";
+            void former.rows(`${many} SELECT pg_sleep(20)`).catch(String);
+            await soon(() => former.rows(overflows)).toHaveLength(1);
+            await former.rows("CHECKPOINT");
+            const checkpoint = "SELECT checkpoint_lsn FROM pg_control_checkpoint()";
+            const last = await former.rows(checkpoint);
+            for (const each of replicas)
+                await soon(() => each.rows("CHECKPOINT").then(() => each.rows(checkpoint))).toEqual(
+                    last,
+                );
+            await Promise.all(cluster.machines.map((each) => each.kill()));
+            const { term } = cluster.state.leadership;
+            const away = lost === "the primary" ? former : replicas[0]!;
+            // Nobody suspects a primary that starts again at once.
+            cluster.change({ leadership: withElection(cluster.state.leadership) });
+            await Promise.all(
+                cluster.machines.filter((each) => each !== away).map((each) => each.start()),
+            );
+            await cluster.until("a primary", (now) => now.isServing && now.term > term);
+            expect(cluster.primary.serverLog).not.toContain(
+                "ready to accept read-only connections",
+            );
+            await away.start();
+        },
+    );
 
     test("acknowledge nothing without a replica, and go on after the loss of all", async () => {
         for (const each of cluster.replicas) await each.kill();

@@ -4,7 +4,10 @@ import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vit
 import { script } from "../../../components/engines/engine.js";
 import { accountsCreation } from "../../../components/engines/postgresql/pod/accounts.js";
 import { contextOf } from "../../../components/engines/postgresql/pod/agent/context.js";
-import { PROCESSES, waitIn } from "../../../components/engines/postgresql/pod/agent/stuck.js";
+import {
+    PROCESSES,
+    waitIn,
+} from "../../../components/engines/postgresql/pod/agent/server/processes.js";
 import { Handover } from "../../../components/engines/postgresql/pod/agent/handover.js";
 import { Leader } from "../../../components/engines/postgresql/pod/agent/leader.js";
 import { verifiedLogin } from "../../../components/engines/postgresql/pod/members.js";

@@ -443,9 +443,9 @@ describe("members that are lost for good", () => {
 describe("a cluster of Patroni's", () => {
     type State = "old" | "told to stop" | "new" | "without an agent";
 
-    async function withPods(states: readonly State[], plan = {}) {
+    async function withPods(states: readonly State[], plan = {}, record: RecordValues = FORMED) {
         const cluster = new Cluster({
-            ...FORMED,
+            ...record,
             durability: "",
             leadership: undefined,
             addresses: {},
@@ -485,6 +485,17 @@ describe("a cluster of Patroni's", () => {
             expect(await withPods(states)).toMatchObject({ isClosed, isCommitted });
         },
     );
+
+    test("is not carried over while Patroni runs, whoever is given up, or if the record is lost", async () => {
+        const old: State[] = ["old", "old", "old"];
+        const [forced, lost] = [
+            await withPods(old, { givenUp: [A, B, C] }),
+            await withPods(old, { wasFormed: true }, {}),
+        ];
+        expect([forced.isCommitted, lost.isCommitted]).toEqual([false, false]);
+        expect(forced.output).toContain("the update has not replaced the pods of");
+        expect(lost.output).toContain("REFUSED: the cluster record is lost");
+    });
 
     test("is not carried over while a member is to leave", async () => {
         expect(await withPods(["new", "new", "old"], { members: [A, B] })).toMatchObject({

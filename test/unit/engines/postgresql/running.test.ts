@@ -2,6 +2,8 @@
 import { existsSync } from "node:fs";
 import { describe, expect, test } from "vitest";
 import { Handover } from "../../../../components/engines/postgresql/pod/agent/handover.js";
+import type { Seen } from "../../../../components/engines/postgresql/pod/agent/decide/seen.js";
+import { Passwords } from "../../../../components/engines/postgresql/pod/agent/passwords.js";
 import { Leader } from "../../../../components/engines/postgresql/pod/agent/leader.js";
 import type { ServerState } from "../../../../components/engines/postgresql/pod/agent/observe.js";
 import { copyRequestIn } from "../../../../components/engines/postgresql/pod/agent/server/local.js";
@@ -58,13 +60,18 @@ const HEALTHY: ServerState = {
 
 describe("new passwords", () => {
     async function given(rotated: string) {
-        const { cluster, lead } = beside(A, { rotate: "2" });
+        const { cluster, context, repeat } = beside(A, { rotate: "2" });
         cluster.scene.mount("credentials", { rotated });
-        await lead(40);
+        context.rounds.seen = {
+            server: { is: "primary", term: 2, followers: [] },
+        } as unknown as Seen;
+        const passwords = new Passwords(context);
+        repeat(1, () => passwords.round());
+        await cluster.pass(40);
         return cluster.sent(/ALTER ROLE/);
     }
 
-    test("are given to the accounts by the leader, once, as verifiers", async () => {
+    test("are given to the accounts once, as verifiers, also by a primary that no replica follows yet", async () => {
         const statements = await given("2");
         const roles = statements.map((text) => /"(\w+)" PASSWORD 'SCRAM-SHA-256\$/.exec(text)![1]);
         expect(roles).toEqual(["postgres", "replication", "rewind", "quorum", "app"]);

@@ -12,7 +12,7 @@ import { DEFAULTS, PATRONI_FILE } from "../plans";
 import { ownSettings } from "./configuration";
 import type { Context } from "./context";
 import { isMarked, writeMarker } from "./server/marker";
-import { timelineOf } from "./server/postmaster";
+import { timelineOf } from "./server/wal-files";
 import { linesOf } from "./server/role";
 
 export async function markForeignData(context: Context, record: ClusterRecord): Promise<void> {

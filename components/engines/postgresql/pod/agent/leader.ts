@@ -1,10 +1,6 @@
-// The regular work of the member that leads: passwords, reserved connections, the pooler, and a full disk.
-
-import { existsSync, readFileSync } from "node:fs";
+// The regular work of the member that leads: reserved connections, the pooler, and a full disk.
 
 import { type Log, messageOf } from "../../../../pod/log";
-import type { ClusterRecord } from "../../../../pod/record";
-import { ADMIN, HIDE_ALL_STATEMENTS, verifierOf } from "../accounts";
 import type { Traffic } from "../pooler";
 import { quoteName } from "../sql";
 import type { Context } from "./context";
@@ -21,8 +17,6 @@ const WITHOUT_RESERVE = `SELECT rolname AS name FROM pg_roles
 
 /** It lasts for one term. */
 export class Leader {
-    /** The number of the passwords that the accounts were given. */
-    private given = "";
     private paused: readonly Traffic[] = [];
 
     private lookedAt: number | undefined;
@@ -40,7 +34,6 @@ export class Leader {
         this.lookedAt = clock.now();
         const { record } = member;
         const failed = (error: unknown) => say(messageOf(error));
-        await this.givePasswords(record).catch(failed);
         // After a major upgrade, the pooler stays paused while a database takes no clients.
         if (!record.upgrade?.isClosed) await this.endForgottenPause().catch(failed);
         await this.reserveConnections().catch(failed);
@@ -53,41 +46,6 @@ export class Leader {
         await clock.sleep(ROUTING_SECONDS);
         // A closed database would refuse the clients that wait. They are resumed when it opens (upgrade/index.ts).
         if (!member.record.upgrade?.isClosed) await pooler.resume("writes");
-    }
-
-    /**
-     * Sets the accounts' passwords, once for each number of quorum:credentials.rotate. It does nothing until this pod's files have the
-     * number that the newest update wants: the kubelet updates them within a minute or two. A role that does not exist yet gets its
-     * password when it is created.
-     */
-    private async givePasswords({ rotate }: ClusterRecord): Promise<void> {
-        const { member, server } = this.context;
-        const { pod } = member;
-        const mounted = `${pod.paths.credentials}/rotated`;
-        if (rotate === "" || rotate === this.given || !existsSync(mounted)) return;
-        if (readFileSync(mounted, "utf8").trim() !== rotate) return;
-        const keys = new Map([
-            ["postgres", "superuser"],
-            ["replication", "replication"],
-            ["rewind", "rewind"],
-            [ADMIN, "admin"],
-            [pod.cluster.database, "app"],
-        ]);
-        const roles = await server.rows<{ name: string }>(
-            "SELECT rolname AS name FROM pg_roles WHERE rolname = ANY($1)",
-            [...keys.keys()],
-        );
-        const changes = roles.map(({ name }) => {
-            const verifier = verifierOf(pod.password(`${keys.get(name)!}-password`));
-            return `ALTER ROLE ${quoteName(name)} PASSWORD '${verifier}'`;
-        });
-        // Without followers a commit would wait for ever. The next leader sets the passwords again.
-        const settings = [HIDE_ALL_STATEMENTS, "SET synchronous_commit = local"];
-        await server.run(STATEMENT_SECONDS, [...settings, "BEGIN", ...changes, "COMMIT"]);
-        this.given = rotate;
-        member.log(
-            `the accounts have the passwords of number ${rotate} (quorum:credentials.rotate)`,
-        );
     }
 
     /** In the data of earlier releases, these accounts cannot connect while applications hold every connection. */

@@ -67,13 +67,6 @@ export class OwnServer {
         return (await withSession(this.network, this.login(QUERY_SECONDS), ask))[0]!;
     }
 
-    /** The timeline that the server writes or replays. No function of SQL tells that on a replica. */
-    public async timeline(): Promise<number> {
-        const login = { ...this.login(QUERY_SECONDS), replication: "true" } as const;
-        const ask = (session: Session) => session.rows<{ timeline: string }>("IDENTIFY_SYSTEM");
-        return Number((await withSession(this.network, login, ask))[0]!.timeline);
-    }
-
     /** Opens a session that is read-only if the server's default says so. */
     public openWithDefaultAccess(): Promise<Session> {
         return this.network.open({ ...this.login(QUERY_SECONDS), options: DEFAULT_ACCESS_OPTIONS });

@@ -7,6 +7,7 @@ import { verifiedLogin } from "../members";
 import { withSession } from "../network";
 import type { Context } from "./context";
 import { copyRequestIn } from "./server/local";
+import { PROCESSES, waitIn } from "./server/processes";
 
 /**
  * How long a replica may be without a stream although the leader accepts its connection, in seconds. After that it never gets one: the
@@ -38,30 +39,6 @@ function takesReplicas({ member: { pod }, network }: Context, leader: string) {
 const WAIT = `SELECT CASE WHEN NOT EXISTS (SELECT FROM pg_stat_wal_receiver WHERE status = 'streaming') AND EXISTS (
     SELECT FROM pg_stat_activity WHERE backend_type = 'startup' AND wait_event IN ('RecoveryRetrieveRetryInterval', 'RecoveryWalStream'))
     THEN pg_last_wal_replay_lsn()::text END AS position`;
-
-/** Prints the state and the title of each process of the server's container, one a line. */
-export const PROCESSES = [
-    ...["bash", "-c"],
-    `for each in /proc/[0-9]*; do
-        { read -r stat <"$each/stat" && mapfile -d '' words <"$each/cmdline"; } 2>/dev/null || continue
-        stat=\${stat##*) }; echo "\${stat%% *} \${words[*]}"
-    done`,
-];
-
-/**
- * What a server without connections is doing, by the titles of its processes: a text that stays the same while its recovery waits for WAL,
- * and `undefined` otherwise.
- */
-export function waitIn(processes: string): string | undefined {
-    const lines = processes.split("\n").map((line) => line.trim());
-    const working =
-        /^\S+ (\S*\/)?(pg_rewind|pg_basebackup|pg_upgrade|postgres --single)\b|walreceiver +streaming/;
-    if (lines.some((line) => working.test(line))) return undefined;
-    const recovery = lines.find((line) => /^\S+ postgres: (\S+: )?startup\b/.test(line));
-
-    // Each attempt shows both words for the same segment.
-    return recovery?.startsWith("S ") ? recovery.replace("waiting for", "recovering") : undefined;
-}
 
 export class StuckWatch {
     /** What has stayed the same at each look, and since when. */

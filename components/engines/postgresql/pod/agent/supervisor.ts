@@ -107,6 +107,8 @@ export class Supervisor {
         const leads = leadership.primary === member.name && leadership.isServing && data.isComplete;
         const changes = {
             addresses,
+            // The start gives the turn back, unless the API server does not answer then.
+            ...(record.turn === member.name && !member.isStopping && { turn: "" }),
             ...(leads && {
                 ...withLeadership({ ...record, addresses }, leadership),
                 major: data.major,

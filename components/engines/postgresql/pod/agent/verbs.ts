@@ -13,6 +13,7 @@ import { Handover, restartServer } from "./handover";
 import { Leader } from "./leader";
 import { observe } from "./observe";
 import { obstacles } from "./obstacles";
+import { Passwords } from "./passwords";
 import { SLOT_SECONDS, tendSlots } from "./slots";
 import { start } from "./start";
 import { stopVerbs } from "./stop";
@@ -65,6 +66,8 @@ export function agentVerbs(member: Member<AgentPart>, network: Network): AgentVe
             whileDeciding(SLOT_SECONDS, () => tendSlots(context));
             whileDeciding(SPACE_SECONDS, () => noteDisk(member));
             whileDeciding(LOOK_SECONDS, () => stuck.round());
+            const passwords = new Passwords(context);
+            whileDeciding(1, () => passwords.round());
             const leaders = new WeakMap<object, Leader>();
             whileDeciding(GLANCE_SECONDS, async (say) => {
                 const { leading } = supervisor;

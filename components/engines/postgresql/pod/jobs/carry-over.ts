@@ -21,7 +21,18 @@ const runsPatroni = ({ spec }: KubernetesObject<"pods">): boolean =>
 /** Resolves when no member runs Patroni, and the record may get its durability. */
 export async function awaitCarryOver({ job, pooler }: Cluster): Promise<void> {
     const record = await job.readRecord();
-    if (!isOfPatroni(record)) return;
+    if (record.durability !== "") return;
+    const podsOf = (members: readonly string[]) =>
+        Promise.all(members.map((member) => job.pod.local.find("pods", podOf(member))));
+    if (!isOfPatroni(record)) {
+        const pods = await job.retry("the members' pods cannot be read", () =>
+            podsOf(job.plan.members),
+        );
+        if (!pods.some((pod) => pod && runsPatroni(pod))) return;
+        throw new Refused(
+            "the cluster record is lost, and members still run Patroni. Run pulumi up --refresh with the previous release of Quorum, and update Quorum afterwards.",
+        );
+    }
     if (
         without([...record.members, ...record.leaving], ...job.plan.members).length > 0 ||
         isUndecided(record.upgrade)
@@ -31,29 +42,32 @@ export async function awaitCarryOver({ job, pooler }: Cluster): Promise<void> {
         );
     }
     await job.step("carry the cluster over from Patroni: all members stop together");
-    const members = without(record.members, ...givenUpBy(job));
-    let awaited = members;
+    const { members } = record;
+    let [awaited, untouched] = [members, members];
     const what = () =>
-        `the new pods of ${awaited.join(", ")} do not run. If these members are lost for good, set ${allowance("failover", ...awaited)}: the cluster is not carried over`;
+        untouched.length > 0
+            ? `the update has not replaced the pods of ${untouched.join(", ")}, so the cluster is not carried over`
+            : `the new pods of ${awaited.join(", ")} do not run. If these members are lost for good, set ${allowance("failover", ...awaited)}: the cluster is not carried over`;
     await job.await(what, async () => {
-        const pods = await Promise.all(
-            members.map((member) => job.pod.local.find("pods", podOf(member))),
-        );
+        const pods = await podsOf(members);
         const { addresses, closing } = await job.lookAtRecord();
-        awaited = members.filter((member, at) => {
+        untouched = members.filter((_, at) => {
+            const pod = pods[at];
+            return pod && runsPatroni(pod) && !pod.metadata.deletionTimestamp;
+        });
+        const running = members.filter((member, at) => {
             const pod = pods[at];
             return (
-                !pod ||
-                runsPatroni(pod) ||
-                !addresses[member] ||
-                addresses[member] !== pod.status?.podIP
+                pod &&
+                !runsPatroni(pod) &&
+                addresses[member] &&
+                addresses[member] === pod.status?.podIP
             );
         });
+        awaited = without(members, ...running, ...givenUpBy(job));
+        if (untouched.length > 0 || running.length === 0) return false;
         if (awaited.length === 0) return true;
-        const areTold = pods.every(
-            (pod) => !pod || !runsPatroni(pod) || pod.metadata.deletionTimestamp,
-        );
-        if (closing === "" && areTold && awaited.length < members.length) {
+        if (closing === "") {
             await pooler.pause("writes");
             await job.changeRecord({
                 closing: `${Math.floor(job.pod.clock.date() / 1000)}`,

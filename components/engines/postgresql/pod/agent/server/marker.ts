@@ -4,6 +4,7 @@ import { existsSync, renameSync, rmSync } from "node:fs";
 import { readTextIfAny, storeShared } from "../../../../../pod/shared-files";
 import type { Marker, Seen } from "../decide/seen";
 import type { Local } from "./local";
+import { replaceTablespaces } from "./tablespaces";
 
 interface Stored {
     readonly marker?: Marker;
@@ -47,6 +48,7 @@ export async function replaceByCopy(local: Local, marker: Marker): Promise<void>
     store(local, { marker, isOfCopy: true });
     if (existsSync(copyOf(local))) {
         await local.data.remove();
+        await replaceTablespaces(local, copyOf(local));
         renameSync(copyOf(local), local.data.path);
         local.data.syncParent();
     }

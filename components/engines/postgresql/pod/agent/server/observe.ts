@@ -1,19 +1,21 @@
 // Asks the servers for what a decision needs (../decide/seen.ts).
 
 import { existsSync } from "node:fs";
-import { formatLsn, parseLsn } from "../../backup/wal";
+import { parseLsn } from "../../backup/wal";
 import type { ClusterState } from "../../leadership/leadership";
 import { nameIn } from "../../leadership/names";
 import { MAX_LAG_BYTES } from "../../plans";
 import { inBytes } from "../../sql";
-import { ifProgramFailed } from "../data-directory";
+
 import type { Seen, Server } from "../decide/seen";
 import type { Source } from "../decide/steps";
 import { copyRequestIn, type Local } from "./local";
 import { readMarker } from "./marker";
-import { isRunning, timelineOf } from "./postmaster";
+import { isRunning, isStarting } from "./postmaster";
+import { PROCESSES, waitIn } from "./processes";
 import { hasRemoved } from "./rebuild";
 import { readRole, type Role } from "./role";
+import { endOfRecords } from "./wal-files";
 
 const PRIMARY = `SELECT CASE WHEN NOT pg_is_in_recovery() THEN ARRAY(
     SELECT application_name FROM pg_stat_replication
@@ -68,8 +70,9 @@ async function ownServer(local: Local, leads: boolean): Promise<Server> {
         return { is: "stopped", lastRecord: leads ? await lastRecordOf(local) : undefined };
     if (!role) throw new Error("a server runs that the agent has not started");
     if (role.is === "primary") return { ...role, followers: undefined };
-    const unknown = { mayReceive: true, hasReplayedAll: false, replayed: 0, isStuck: false };
-    return { is: "replica", follows: role.source?.term, ...unknown };
+    const end = role.source ? undefined : await endOfClosed(local);
+    const known = { mayReceive: !end, hasReplayedAll: !!end, replayed: end ?? 0, isStuck: false };
+    return { is: "replica", follows: role.source?.term, ...known };
 }
 
 async function askServer(local: Local, role: Role): Promise<Server> {
@@ -99,7 +102,8 @@ async function detached(local: Local): Promise<Server> {
     const { replayed, received } = await local.server.row<ReplicaRow>(REPLICA);
     const mayReceive = hasSource || !pauses;
     const hasReplayedAll =
-        !mayReceive && (replayed >= (received ?? 0) || !(await hasRecordAt(local, replayed)));
+        !mayReceive &&
+        (replayed >= (received ?? 0) || replayed === (await endOfRecords(local.data, replayed)));
     return {
         is: "replica",
         follows: undefined,
@@ -110,23 +114,20 @@ async function detached(local: Local): Promise<Server> {
     };
 }
 
-/** A primary that is lost may have sent a part of a record. Replay never gets beyond that. */
-async function hasRecordAt({ data }: Local, position: number): Promise<boolean> {
-    const segments = data.list("pg_wal").filter((file) => file.length === 24);
-    const command = await data.command(
-        ...[
-            "pg_waldump",
-            `--path=${data.path}/pg_wal`,
-            `--start=${formatLsn(position)}`,
-            "--limit=1",
-        ],
-        `--timeline=${Math.max(...segments.map(timelineOf))}`,
-    );
-    const result = await data.run(command).catch(ifProgramFailed);
-    if (typeof result === "string") return result !== "";
-    if (/could not find (a valid record|file)|error in WAL record/.test(result.errors))
-        return false;
-    throw result;
+/**
+ * The end of the WAL of a replica that was started without a source, has replayed that WAL, and still accepts no connection. It stays so if
+ * a transaction with more than 64 subtransactions was open at each checkpoint (https://www.postgresql.org/docs/18/hot-standby.html).
+ */
+async function endOfClosed(local: Local): Promise<number | undefined> {
+    const { data } = local;
+    if (!isStarting(local) || waitIn(await data.run(PROCESSES)) === undefined) return undefined;
+    const control = await data.control();
+    const isConsistent =
+        control("Database cluster state") === "in archive recovery" &&
+        control("Backup start location") === "0/0";
+    if (!isConsistent) return undefined;
+    const end = await endOfRecords(data, parseLsn(control("Latest checkpoint location")));
+    return end >= parseLsn(control("Minimum recovery ending location")) ? end : undefined;
 }
 
 async function lastRecordOf({ data }: Local): Promise<number | undefined> {

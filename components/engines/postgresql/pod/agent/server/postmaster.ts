@@ -10,7 +10,8 @@ import type { CommitRule } from "../../leadership/rules";
 import type { ServerSettings } from "../../plans";
 import { ifProgramFailed } from "../data-directory";
 import type { Local } from "./local";
-import { configurationOf, type Role, writeRole } from "./role";
+import { configurationOf, keepSettings, type Role, writeRole } from "./role";
+import { filesAfter } from "./wal-files";
 
 /** How long a fast shutdown may take. It waits for a checkpoint, and for replicas that are silent. */
 const STOP_SECONDS = 30;
@@ -71,6 +72,7 @@ export async function start(local: Local, role: Role): Promise<void> {
             rmSync(`${data.path}/pg_replslot/${slot}`, { recursive: true });
     }
     data.prepareStart();
+    keepSettings(local);
     writeRole(local, role, await needsOf(local, role));
     const file = `--options=--config_file=${configurationOf(local)}`;
     const failure = await control(local, START_SECONDS, "start", file).catch(ifProgramFailed);
@@ -89,9 +91,23 @@ export async function reload(local: Local, role: Role): Promise<void> {
 /** The slots exist before the promotion, so that they keep the WAL from before it for the members that are away. */
 export async function promote(local: Local, term: number, rule: CommitRule): Promise<void> {
     await reload(local, { is: "primary", term, rule, maySkipWaits: false });
-    await keepSlots(local, term);
-    await local.server.rows("SELECT pg_promote(false)");
+    if (await local.server.answers()) await keepSlots(local, term);
+    // This is what pg_ctl does. A server removes the file at its start, so a signal that comes late promotes no later server.
+    const { data } = local;
+    storeShared(`${data.path}/promote`, "");
+    await data.run(["bash", "-c", 'kill -USR1 "$0"', data.read("postmaster.pid").split("\n")[0]!]);
 }
+
+/** Without a connection, nothing would show that the server has taken the role. So it stops, and its next start has no source. */
+export async function stopFollowing(local: Local): Promise<void> {
+    if (!(await local.server.answers())) return stop(local);
+    await reload(local, { is: "replica" });
+    await local.server.rows("SELECT pg_wal_replay_resume()");
+}
+
+/** Whether the server has accepted no connection since its start (src/include/utils/pidfile.h). */
+export const isStarting = ({ data }: Local): boolean =>
+    data.read("postmaster.pid").split("\n")[7]?.trim() === "starting";
 
 /** One slot for each other member. A slot that has lost its WAL can serve nobody, and is made again. */
 export async function keepSlots({ name, members, server }: Local, term: number): Promise<void> {
@@ -108,18 +124,13 @@ export async function keepSlots({ name, members, server }: Local, term: number):
     );
 }
 
-/** The timeline in the name of a file in pg_wal; 0 for other names. */
-export const timelineOf = (file: string): number =>
-    /^[\dA-F]{8}/.test(file) ? parseInt(file.slice(0, 8), 16) : 0;
-
 /** The server has chosen its target by these files, and would name that timeline as the parent of its own. So it is restarted. */
-export async function forgetLaterTimelines(local: Local): Promise<void> {
+export async function forgetLaterTimelines(local: Local, position: number): Promise<void> {
     const { data, server, clock } = local;
-    const reached = await server.timeline();
-    const later = data.list("pg_wal").filter((file) => timelineOf(file) > reached);
+    const later = await filesAfter(data, position);
     if (later.length === 0) return;
     await stop(local);
-    for (const file of later.toReversed()) rmSync(`${data.path}/pg_wal/${file}`, { force: true });
+    for (const file of later) rmSync(`${data.path}/pg_wal/${file}`, { force: true });
     await start(local, { is: "replica" });
     await waitFor({ seconds: START_SECONDS, every: 0.1, clock }, () => server.answers());
 }

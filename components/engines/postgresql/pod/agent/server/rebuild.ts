@@ -10,6 +10,7 @@ import { copyRequestIn, type Local } from "./local";
 import { copyOf, readMarker, replaceByCopy } from "./marker";
 import { isRunning, start, stop } from "./postmaster";
 import { configurationOf } from "./role";
+import { prepareTablespaces } from "./tablespaces";
 
 /** The time limit of a copy or a rewind, and of the replay after it. */
 const LONGEST_SECONDS = 48 * 3600;
@@ -51,29 +52,19 @@ async function fetch(
     await data.run(command, LONGEST_SECONDS).finally(() => (isDone = true));
 }
 
-/** pg_basebackup needs their folders empty. */
-async function emptyTablespaces({ data, ask }: Local, primary: string): Promise<void> {
-    const query =
-        "SELECT ARRAY(SELECT pg_tablespace_location(oid) FROM pg_tablespace WHERE oid >= 16384) AS folders";
-    const { folders } = await ask<{ folders: string[] }>(primary, query);
-    const removal = 'for folder; do rm -rf "$folder"/PG_[0-9]*; done';
-    if (folders.length > 0)
-        await data.run(["bash", "-c", removal, "-", ...folders], LONGEST_SECONDS);
-}
-
 /** Only the primary of this term has the slot. */
 export async function copy(local: Local, source: Source, marker: Marker) {
     const [{ data, name, conninfo }, { primary, term }] = [local, source];
     await data.run(END_FETCHING);
     await checkTerm(local, source);
-    if (!(await readMarker(local)).marker) {
-        await data.remove();
-        await emptyTablespaces(local, primary);
-    }
+    const keepsData = (await readMarker(local)).marker !== undefined;
+    if (!keepsData) await data.remove();
+    const mappings = await prepareTablespaces(local, primary, keepsData);
     await data.removeFolder(copyOf(local));
     const command = await data.command(
         ...["pg_basebackup", `--pgdata=${copyOf(local)}`, "--checkpoint=fast", "--no-manifest"],
         ...[`--dbname=${conninfo(primary, "replication")}`, `--slot=${nameIn(term, name)}`],
+        ...mappings,
     );
     await fetch(local, source, command);
     await replaceByCopy(local, marker);

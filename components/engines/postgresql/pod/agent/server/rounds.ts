@@ -4,13 +4,21 @@ import { rmSync } from "node:fs";
 import { isDeepStrictEqual } from "node:util";
 import type { ClusterState, Leadership } from "../../leadership/leadership";
 import { decide } from "../decide/member";
-import type { Memory, Seen } from "../decide/seen";
+import { finalPosition, type Memory, type Seen } from "../decide/seen";
 import { describe, type Step } from "../decide/steps";
 import { awaitConfirmers, enforce } from "./commits";
 import { copyRequestIn, type Local } from "./local";
 import { releaseData, writeMarker } from "./marker";
 import { observe } from "./observe";
-import { forgetLaterTimelines, keepSlots, promote, reload, start, stop } from "./postmaster";
+import {
+    forgetLaterTimelines,
+    keepSlots,
+    promote,
+    reload,
+    start,
+    stop,
+    stopFollowing,
+} from "./postmaster";
 import { copy, rewind } from "./rebuild";
 import { keepSettings, readRole, textOf } from "./role";
 
@@ -118,10 +126,9 @@ export class Rounds {
                     source: { primary: step.primary, term: step.term },
                 });
             case "stop following":
-                await reload(local, { is: "replica" });
-                return local.server.rows("SELECT pg_wal_replay_resume()");
+                return stopFollowing(local);
             case "forget later timelines":
-                return forgetLaterTimelines(local);
+                return forgetLaterTimelines(local, finalPosition(seen)!.end);
             case "lead": {
                 const { term, rule } = step;
                 rmSync(copyRequestIn(local.home), { force: true });
