@@ -11,9 +11,9 @@ ulimit -Sn hard
 rm -f "$RUN"/{started,stopping,command}
 # The kernel may kill the runner when the server is short of memory.
 while true; do bash "$SCRIPTS/runner.sh"; sleep 1; done &
-readonly RUNNER_LOOP=$!
+export QUORUM_RUNNER_LOOP=$!
 echo 'The database starts when its agent allows that. The container "agent" logs what it waits for.' >&2
 # If that loop was killed, too, the agent could run no tool and would never allow the start. So the container ends, and is restarted.
-until QUORUM_SILENCE=3600 bash "$SCRIPTS/ask.sh" start & wait $!; do sleep 1; kill -0 "$RUNNER_LOOP" || exit; done
+until QUORUM_SILENCE=3600 bash "$SCRIPTS/ask.sh" start & wait $!; do sleep 1; kill -0 "$QUORUM_RUNNER_LOOP" || exit; done
 mapfile -d '' command <"$RUN/command"
 exec "${command[@]}"

@@ -12,4 +12,6 @@ stop() {
 } 2>/dev/null
 trap 'stop "$1"' TERM INT
 
-while true; do sleep 3600 & wait $!; done
+# The kernel may kill every other process of the container, also the loop that start.sh has left.
+while kill -0 "$QUORUM_RUNNER_LOOP" 2>/dev/null; do tail --pid="$QUORUM_RUNNER_LOOP" -f /dev/null & wait $!; done
+while true; do bash "${BASH_SOURCE%/*}/runner.sh" & wait $!; sleep 0.1; done
