@@ -255,7 +255,7 @@ const names = (members: readonly { name: string }[]) => members.map(({ name }) =
 function vendorOf(engine: Engine, image: string): string {
     const repository = repositoryOf(image);
     const version = engine.versionOfRepository?.(repository);
-    return version === undefined ? repository : repository.replace(version, "");
+    return version === undefined ? repository : repository.replace(`-${version}`, "");
 }
 
 /** The stages of a version before its release. Vendors do not promise that data from such a version can be upgraded. */
@@ -478,7 +478,7 @@ const durabilityRule: Rule = (old, wanted, { isSet }) => {
 const DURABILITY_TEXTS: Readonly<Record<Durability, string>> = {
     quorum: "writes are acknowledged by a majority of the members from now on: each waits for a replica.",
     preferred:
-        "writes wait for a replica from now on, unless the replicas are away. A failover by itself loses none.",
+        "writes wait for a replica only while one is there. Otherwise they are on the primary's disk alone, and no failover happens by itself.",
     async: "writes are acknowledged by the primary alone from now on: if it is lost, the last of them can be lost too.",
 };
 

@@ -109,16 +109,11 @@ blockedWrites(agent, [
         end: altering(`USER replication ${password("replication")}`),
     },
     {
-        title: "ALTER SYSTEM turns synchronous_commit off",
-        cause: altering("SYSTEM SET synchronous_commit=off"),
-        effect: "is silent",
-        named: ["ALTER SYSTEM has set synchronous_commit"],
-    },
-    {
-        title: "commits wait for a replica that ALTER SYSTEM has named",
+        title: "commits wait for a replica that is absent",
         cause: altering("SYSTEM SET synchronous_standby_names='absent'"),
         effect: "fails",
-        named: ["its replicas do not confirm them", "has set synchronous_standby_names"],
+        named: ["its replicas do not confirm them"],
+        end: altering("SYSTEM RESET synchronous_standby_names"),
     },
     {
         title: "a replica's WAL receiver hangs",

@@ -122,6 +122,39 @@ describe("three members", () => {
         );
     });
 
+    test("reset what ALTER SYSTEM would break, and follow the limits that it changes", async () => {
+        const { primary, replicas } = cluster;
+        const restart = async (each: Machine) => (await each.kill(), each.start());
+        await primary.rows("ALTER SYSTEM SET synchronous_standby_names = ''");
+        await primary.rows("ALTER SYSTEM SET max_connections = 150");
+        await primary.rows("SELECT pg_reload_conf()");
+        await soon(() => primary.log).toContain("resets synchronous_standby_names,");
+        await cluster.whole();
+        await replicas[0]!.rows("ALTER SYSTEM SET max_connections = 50");
+        await restart(primary);
+        const limit =
+            "SELECT setting, pending_restart FROM pg_settings WHERE name = 'max_connections'";
+        for (const each of replicas)
+            await soon(() => each.rows(limit)).toEqual([{ setting: "150", pending_restart: true }]);
+    });
+
+    test("end a query that delays the replay, and so the election", async () => {
+        const [former, [reading]] = [cluster.primary, cluster.replicas as [Machine]];
+        await former.rows("CREATE TABLE public.read ()");
+        await soon(() => reading.rows("TABLE public.read")).toEqual([]);
+        const query = reading
+            .rows("BEGIN; TABLE public.read; SELECT pg_sleep(25)", 30)
+            .catch(String);
+        await soon(() =>
+            reading.rows("SELECT FROM pg_stat_activity WHERE wait_event = 'PgSleep'"),
+        ).toHaveLength(1);
+        await former.rows("DROP TABLE public.read");
+        await former.kill();
+        await replaced(former);
+        expect(await query).toContain("terminating connection due to administrator command");
+        await former.start();
+    });
+
     test("copy a replica with a tablespace beside its data, while it is the only confirmer", async () => {
         for (const each of cluster.machines)
             await each.rows("COPY (SELECT) TO PROGRAM 'cat; mkdir /quorum/data/space'");

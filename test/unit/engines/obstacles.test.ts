@@ -121,14 +121,12 @@ describe("PostgreSQL", () => {
         holder: "app",
         free: 1,
         commit: null,
-        unsafe: null,
         receiver: null,
         lostSlots: null,
         verifiers: null,
     };
     test.each([
         [{}, PRIMARY, []],
-        [{ unsafe: ["fsync"] }, REPLICA, one("ALTER SYSTEM RESET fsync")],
 
         [{ receiver: 7 }, REPLICA, one("quorum restart")],
         [{ lostSlots: ["changes"] }, PRIMARY, one("quorum:logicalDecoding.slots")],

@@ -90,7 +90,7 @@ describe("durability", () => {
             path: "durability",
             old: "quorum",
             new: "preferred",
-            reason: "writes wait for a replica from now on, unless the replicas are away. A failover by itself loses none.",
+            reason: "writes wait for a replica only while one is there. Otherwise they are on the primary's disk alone, and no failover happens by itself.",
         });
     });
 });

@@ -61,7 +61,6 @@ function leavePatroni({ data, member }: Context, record: ClusterRecord): void {
     const managed = [
         ...Object.keys({ ...record.parameters, ...ownSettings(member) }),
         ...record.settings.split(","),
-        "wal_level",
     ];
     const byHand = Object.entries(postgresql?.parameters ?? {})
         .map(([name, value]) => [name, `${value}`] as const)

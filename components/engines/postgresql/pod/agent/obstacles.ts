@@ -36,8 +36,6 @@ export interface Findings {
     readonly holder: string | null;
     /** The oldest statement whose commit waits for replicas. */
     readonly commit: string | null;
-    /** The settings by which ALTER SYSTEM lets the server acknowledge writes that it can lose. */
-    readonly unsafe: readonly string[] | null;
     /** The process of a WAL receiver that hangs. */
     readonly receiver: number | null;
     /** The logical slots whose changes the server has given up, and those of the record that it lacks. */
@@ -63,8 +61,6 @@ const FINDINGS = `SELECT (SELECT CASE WHEN value::bool THEN origin END FROM (
     (SELECT mode() WITHIN GROUP (ORDER BY usename) FROM pg_stat_activity WHERE backend_type = 'client backend' AND usename <> 'postgres') AS holder,
     (SELECT concat_ws(' ', pid, query_start) FROM pg_stat_activity WHERE wait_event = 'SyncRep' AND query_start < now() - interval '1 s'
         ORDER BY query_start LIMIT 1) AS commit,
-    (SELECT json_agg(name) FROM pg_settings WHERE sourcefile LIKE '%.auto.conf' AND (name = 'synchronous_standby_names'
-        OR name IN ('synchronous_commit', 'fsync', 'full_page_writes') AND setting IN ('off', 'local'))) AS unsafe,
     (SELECT pid FROM pg_stat_wal_receiver WHERE status = 'streaming' AND ${RECEIVER_HANGS}) AS receiver,
     (SELECT json_agg(slot_name) FROM pg_replication_slots FULL JOIN unnest($2::name[]) AS slot_name USING (slot_name)
         WHERE slot_type IS NULL OR slot_type = 'logical' AND invalidation_reason IS NOT NULL) AS "lostSlots",
@@ -125,18 +121,11 @@ export function obstaclesIn(
             remedy: `With synchronous_commit=remote_apply they wait for the replay, which a long query on a replica can delay. This shows how far each replica is: ${run(member, "SELECT application_name, sent_lsn, flush_lsn, replay_lsn FROM pg_stat_replication")}`,
         });
     }
-    for (const setting of findings.unsafe ?? []) {
-        found.push({
-            key: setting,
-            what: `acknowledged writes can be lost, because ALTER SYSTEM has set ${setting} on ${name}`,
-            remedy: resetting(member, setting),
-        });
-    }
     const { primary, suspecting, votes } = leadershipOf(member.record);
     if (seen.role === "replica" && (votes ?? suspecting.includes(name))) {
         found.push({
             key: "election",
-            what: `${name} misses ${primary || "a primary"} and is not promoted, because members that are away may have acknowledged writes that it lacks`,
+            what: `${name} misses ${primary || "a primary"} and is not promoted, because members that have not voted may have acknowledged writes that it lacks`,
             remedy: "Bring a lost member back with its disk. If none can come back, change quorum:membershipTimeout and run pulumi up, which says how to give these writes up. If no member is lost, check the network between them",
         });
     }

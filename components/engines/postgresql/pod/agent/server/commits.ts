@@ -36,14 +36,10 @@ export async function enforce(local: Local, rule: CommitRule): Promise<void> {
         maySkipWaits: before.maySkipWaits || !standbyNames(before.term, before.rule),
     };
     await reload(local, role);
-    await awaitThat(
-        local,
-        `synchronous_standby_names is "${names}": ALTER SYSTEM must not set it`,
-        async () => {
-            const query = "SELECT current_setting('synchronous_standby_names') AS names";
-            return (await server.freshRow<{ names: string }>(query)).names === names;
-        },
-    );
+    await awaitThat(local, `synchronous_standby_names is "${names}"`, async () => {
+        const query = "SELECT current_setting('synchronous_standby_names') AS names";
+        return (await server.freshRow<{ names: string }>(query)).names === names;
+    });
     // A sender that waits, or has sent more, reads the setting before it reads another confirmation (walsender.c, WalSndLoop).
     const busy = () => server.rows<{ pid: number; sent: string }>(SENDERS, OF_A_TERM.source);
     let late = await busy();

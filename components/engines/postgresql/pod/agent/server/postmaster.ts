@@ -9,6 +9,7 @@ import { nameIn, OF_A_TERM } from "../../leadership/names";
 import type { CommitRule } from "../../leadership/rules";
 import type { ServerSettings } from "../../plans";
 import { ifProgramFailed } from "../data-directory";
+import { alteredSettings, removeHarmfulSettings } from "./alter-system";
 import type { Local } from "./local";
 import { configurationOf, keepSettings, type Role, writeRole } from "./role";
 import { filesAfter } from "./wal-files";
@@ -51,8 +52,9 @@ const LIMITS = {
 };
 
 /** The settings that the data needs, whatever is wanted. */
-async function needsOf({ data, settings }: Local, role: Role): Promise<ServerSettings> {
-    const [control, wanted] = [await data.control(), settings()];
+async function needsOf(local: Local, role: Role): Promise<ServerSettings> {
+    const { data, settings } = local;
+    const [control, wanted] = [await data.control(), { ...settings(), ...alteredSettings(local) }];
     const limits = Object.entries(role.is === "replica" ? LIMITS : {})
         .map(([name, stored]) => [name, control(`${stored} setting`)] as const)
         .filter(([name, value]) => Number(value) > Number(wanted[name] ?? 0));
@@ -60,6 +62,26 @@ async function needsOf({ data, settings }: Local, role: Role): Promise<ServerSet
         control("wal_level setting") === "logical" &&
         data.list("pg_replslot").some((slot) => slot !== ARCHIVE_SLOT && !OF_A_TERM.test(slot));
     return { ...Object.fromEntries(limits), ...(mayDecode && { wal_level: "logical" }) };
+}
+
+/** A replica pauses its replay when its primary has raised a limit. Only its next start can follow that. */
+export async function isOutgrown({ data, server }: Local): Promise<boolean> {
+    const rows = await server.rows<{ name: keyof typeof LIMITS; setting: string }>(
+        "SELECT name, setting FROM pg_settings WHERE name = ANY ($1) AND pg_is_wal_replay_paused()",
+        Object.keys(LIMITS),
+    );
+    if (rows.length === 0) return false;
+    const control = await data.control();
+    return rows.some(
+        ({ name, setting }) => Number(control(`${LIMITS[name]} setting`)) > Number(setting),
+    );
+}
+
+/** Ends the transactions on a replica whose replay waits for one. It reads no new setting during that wait. */
+export async function endConflicts({ server }: Local): Promise<void> {
+    await server.rows(`SELECT pg_terminate_backend(pid) FROM pg_stat_activity
+        WHERE backend_type = 'client backend' AND xact_start IS NOT NULL AND pid <> pg_backend_pid() AND EXISTS (SELECT FROM pg_stat_activity
+            WHERE backend_type = 'startup' AND (wait_event LIKE 'RecoveryConflict%' OR wait_event_type IN ('Lock', 'BufferPin')))`);
 }
 
 /** Rejects if the server has not begun to start. */
@@ -73,9 +95,11 @@ export async function start(local: Local, role: Role): Promise<void> {
     }
     data.prepareStart();
     keepSettings(local);
-    writeRole(local, role, await needsOf(local, role));
-    const file = `--options=--config_file=${configurationOf(local)}`;
-    const failure = await control(local, START_SECONDS, "start", file).catch(ifProgramFailed);
+    removeHarmfulSettings(local);
+    writeRole(local, role);
+    const settings = { config_file: configurationOf(local), ...(await needsOf(local, role)) };
+    const options = Object.entries(settings).map(([name, value]) => `--options=--${name}=${value}`);
+    const failure = await control(local, START_SECONDS, "start", ...options).catch(ifProgramFailed);
     if (failure && !(await isRunning(local))) throw new StartFailed("the server does not start");
 }
 

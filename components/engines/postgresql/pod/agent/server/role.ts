@@ -56,18 +56,17 @@ function settingsOf({ name, conninfo }: Local, role: Role): Record<string, strin
     };
 }
 
-/** @param first settings for one start, which the next reload takes back. */
-export function textOf(local: Local, role: Role, first: ServerSettings = {}): string {
+export function textOf(local: Local, role: Role): string {
     const settings = {
         include_if_exists: `${local.data.path}/${BASE}`,
         ...{ ...local.settings(), hba_file: local.access },
-        ...{ ...settingsOf(local, role), ...first },
+        ...settingsOf(local, role),
     };
     return `# ${JSON.stringify(role)}\n${linesOf(settings)}`;
 }
 
-export function writeRole(local: Local, role: Role, first?: ServerSettings): void {
-    storeShared(configurationOf(local), textOf(local, role, first));
+export function writeRole(local: Local, role: Role): void {
+    storeShared(configurationOf(local), textOf(local, role));
 }
 
 /** Keeps the settings without the role in the data directory too, where a restore and pg_upgrade read them. */

@@ -6,12 +6,15 @@ import type { ClusterState, Leadership } from "../../leadership/leadership";
 import { decide } from "../decide/member";
 import { finalPosition, type Memory, type Seen } from "../decide/seen";
 import { describe, type Step } from "../decide/steps";
+import { removeHarmfulSettings } from "./alter-system";
 import { awaitConfirmers, enforce } from "./commits";
 import { copyRequestIn, type Local } from "./local";
 import { releaseData, writeMarker } from "./marker";
 import { observe } from "./observe";
 import {
+    endConflicts,
     forgetLaterTimelines,
+    isOutgrown,
     keepSlots,
     promote,
     reload,
@@ -36,7 +39,7 @@ const BUSY_SECONDS = 3;
 /** The time until kube-proxy uses a new address: it writes its rules at most once a second (--iptables-min-sync-period). */
 export const ROUTING_SECONDS = 1;
 
-/** The seconds between two looks for slots that have lost their WAL. */
+/** The seconds between two looks for slots that have lost their WAL, and for limits that have risen. */
 const SLOT_SECONDS = 5;
 
 export class Rounds {
@@ -47,6 +50,7 @@ export class Rounds {
     private changedAt = -Infinity;
     /** The configuration that the server was told to read. A step may have written the file without telling it. */
     private loaded: string | undefined;
+    private limitsReadAt = -Infinity;
     private slots = { of: "", keptAt: -Infinity };
 
     public constructor(private readonly local: Local) {}
@@ -63,6 +67,7 @@ export class Rounds {
      */
     public async next(version: Version | undefined): Promise<number> {
         const { local } = this;
+        if (removeHarmfulSettings(local)) this.loaded = undefined;
         const seen = await observe(local, version?.state);
         const { steps, memory } = decide(seen, this.memory);
         const { state, now } = seen;
@@ -85,9 +90,27 @@ export class Rounds {
     }
 
     /** Keeps the slots and the configuration of a running server current: settings, the certificate, and the primary's address. */
-    private async tend({ server, now }: Seen): Promise<void> {
+    private async tend({ server, now, state }: Seen): Promise<void> {
         const { local } = this;
         if (server.is === "stopped") return;
+        if (server.is === "replica" && server.replayed > 0) {
+            // A vote and a handover wait for the replay.
+            if (
+                server.follows === undefined
+                    ? !server.hasReplayedAll
+                    : state?.successor === local.name
+            )
+                await endConflicts(local);
+            if (server.follows !== undefined && now >= this.limitsReadAt + SLOT_SECONDS) {
+                this.limitsReadAt = now;
+                if (await isOutgrown(local)) {
+                    local.log(
+                        `${local.name} restarts its server for the higher limits of the primary`,
+                    );
+                    return stop(local);
+                }
+            }
+        }
         const of = local.members().join();
         if (
             server.is === "primary" &&
