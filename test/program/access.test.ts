@@ -57,7 +57,6 @@ const OWN_PODS = {
             },
         },
     ],
-    ports: [...CLIENT_PORTS, { port: 33062, protocol: "TCP" }],
 };
 
 describe("a load balancer for each member", () => {

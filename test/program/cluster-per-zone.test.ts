@@ -79,9 +79,9 @@ describe("each Kubernetes cluster", () => {
             "NetworkPolicy database-b-ingress",
             "PersistentVolumeClaim database-b-0-disk",
             "PodDisruptionBudget database-b-budget",
-            "Role database-b-0-role",
+            "Role database-b-0-agent-role",
             "Role database-b-membership-role",
-            "RoleBinding database-b-0-role",
+            "RoleBinding database-b-0-agent-role",
             "RoleBinding database-b-membership-role",
             "Secret database-b-binding",
             "Secret database-b-certificates",
@@ -152,9 +152,9 @@ describe("each Kubernetes cluster", () => {
 
     test("admits the members of the others at every port, and clients at the clients' ports", () => {
         const { inputs } = named(first, "NetworkPolicy", "database-b-ingress");
-        const [clients, peers] = valueAt(inputs, ["spec", "ingress"]) as { from: unknown[] }[];
+        const [clients, own, peers] = valueAt(inputs, ["spec", "ingress"]) as { from: unknown[] }[];
         const blocks = ACCESS.peerRanges.map((cidr) => ({ ipBlock: { cidr } }));
-        expect(peers!.from).toEqual([
+        expect([...own!.from, ...peers!.from]).toEqual([
             {
                 podSelector: {
                     matchLabels: {

@@ -355,9 +355,9 @@ describe("an update of a running cluster", () => {
             "database-a-1",
             "database-a-1",
             "database-a-1-account",
+            "database-a-1-agent-role",
+            "database-a-1-agent-role",
             "database-a-1-disk",
-            "database-a-1-role",
-            "database-a-1-role",
             "database-a-1-service",
         ]);
         expect(namesOf(plan, "update")).toEqual(["database", ...TOLD]);

@@ -82,7 +82,7 @@ test("with a cluster in each zone, one zone can replace another, and all control
     // Until it has left, the member of the old zone is admitted, too.
     const policies = ofType(moved, "kubernetes:networking.k8s.io/v1:NetworkPolicy");
     const policy = policies.find(({ name }) => name.startsWith("database-ingress"))!;
-    expect(valueAt(policy.inputs, "spec.ingress[1].from")).toContainEqual({
+    expect(valueAt(policy.inputs, "spec.ingress[2].from")).toContainEqual({
         ipBlock: { cidr: "10.71.0.0/16" },
     });
 });

@@ -97,17 +97,19 @@ test("Pulumi reaches control planes by name, and pods of the other clusters reac
         `https://${address}`,
     );
     const policy = named(first, "NetworkPolicy", "database-europe-west1-c-ingress");
-    expect(valueAt(policy.inputs, ["spec", "ingress", 1, "from"])).toEqual([
-        {
-            podSelector: {
-                matchLabels: {
-                    "app.kubernetes.io/instance": "orders",
-                    "app.kubernetes.io/part-of": "quorum",
+    expect([1, 2].flatMap((at) => valueAt(policy.inputs, ["spec", "ingress", at, "from"]))).toEqual(
+        [
+            {
+                podSelector: {
+                    matchLabels: {
+                        "app.kubernetes.io/instance": "orders",
+                        "app.kubernetes.io/part-of": "quorum",
+                    },
                 },
             },
-        },
-        ...peers.map((cidr) => ({ ipBlock: { cidr } })),
-    ]);
+            ...peers.map((cidr) => ({ ipBlock: { cidr } })),
+        ],
+    );
 });
 
 test("Google upgrades the clusters at different times", () => {

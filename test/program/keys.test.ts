@@ -195,7 +195,7 @@ describe("the rules are asked", () => {
     });
 
     test("but not an override that an image needs for as long as it runs", async () => {
-        const image = "ghcr.io/zalando/spilo-17:4.1-p2";
+        const image = "postgres:17.12-trixie";
         const allowChanges = JSON.stringify([`image:${image}`]);
         const next = await preview({ image, allowChanges }, first);
         expect(next.exitCode).toBe(0);

@@ -762,7 +762,7 @@ PersistentVolumeClaim database-a-0-disk:
     resources:
       requests:
         storage: 10Gi
-Role database-a-0-role:
+Role database-a-0-agent-role:
   apiVersion: rbac.authorization.k8s.io/v1
   kind: Role
   metadata:
@@ -773,7 +773,7 @@ Role database-a-0-role:
       quorum.dev/member: orders-a-0
       quorum.dev/role: member
       quorum.dev/zone: a
-    name: orders-a-0
+    name: orders-a-0-agent
     namespace: orders
   rules:
     - apiGroups:

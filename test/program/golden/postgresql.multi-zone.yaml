@@ -191,7 +191,7 @@ CronJob database-client:
                     valueFrom:
                       fieldRef:
                         fieldPath: status.podIP
-                image: ghcr.io/zalando/spilo-18:4.1-p2
+                image: postgres:18.7-trixie
                 imagePullPolicy: IfNotPresent
                 name: client
                 resources:
@@ -448,7 +448,7 @@ Job database-membership:
         annotations:
           consul.hashicorp.com/connect-inject: "false"
           linkerd.io/inject: disabled
-          quorum.dev/program-plan: '{"members":["orders-b-0","orders-c-0","orders-a-0"],"planned":["orders-b-0","orders-c-0","orders-a-0"],"forms":"orders-a-0","primary":"orders-a-0","timeout":1800,"adopt":false,"deletesClaims":true,"finalize":"","mayLeave":[],"givenUp":[],"forgotten":[],"own":{"patroni":{"ttl":20,"loop_wait":3,"retry_timeout":8,"primary_start_timeout":30,"primary_stop_timeout":30,"member_slots_ttl":"30min","failsafe_mode":true,"synchronous_mode":"quorum","synchronous_mode_strict":true,"maximum_lag_on_failover":9007199254740991,"synchronous_node_count":1,"quorum_durability":{"synchronous_mode":"quorum","synchronous_mode_strict":true,"maximum_lag_on_failover":9007199254740991,"synchronous_node_count":1},"slots":{"quorum_archive":null},"postgresql":{"parameters":{"max_wal_size":"1024MB","max_slot_wal_keep_size":"2560MB"}}},"hasOrigin":false}}'
+          quorum.dev/program-plan: '{"members":["orders-b-0","orders-c-0","orders-a-0"],"planned":["orders-b-0","orders-c-0","orders-a-0"],"forms":"orders-a-0","primary":"orders-a-0","timeout":1800,"adopt":false,"deletesClaims":true,"finalize":"","mayLeave":[],"givenUp":[],"forgotten":[],"own":{"durability":"quorum","parameters":{"max_wal_size":"1024MB","max_slot_wal_keep_size":"2560MB"},"isArchived":false,"hasOrigin":false}}'
         labels:
           app.kubernetes.io/component: membership
           sidecar.istio.io/inject: "false"
@@ -477,7 +477,7 @@ Job database-membership:
                   fieldRef:
                     fieldPath: status.podIP
               - name: QUORUM_UPDATE
-                value: plan=1fbe3b1d1f475509
+                value: plan=9edb7b979a8650f8
               - name: RECORD_UID
                 value: 17f5b11f-f272-4e57-89db-a757a26400c1
               - name: CLOSING
@@ -728,7 +728,7 @@ Job database-membership-upgrade:
                 valueFrom:
                   fieldRef:
                     fieldPath: status.podIP
-            image: ghcr.io/zalando/spilo-18:4.1-p2
+            image: postgres:18.7-trixie
             imagePullPolicy: IfNotPresent
             name: postgresql
             resources:
@@ -886,7 +886,7 @@ PersistentVolumeClaim database-a-0-disk:
     resources:
       requests:
         storage: 10Gi
-Role database-a-0-role:
+Role database-a-0-agent-role:
   apiVersion: rbac.authorization.k8s.io/v1
   kind: Role
   metadata:
@@ -897,7 +897,7 @@ Role database-a-0-role:
       quorum.dev/member: orders-a-0
       quorum.dev/role: member
       quorum.dev/zone: a
-    name: orders-a-0
+    name: orders-a-0-agent
     namespace: orders
   rules:
     - apiGroups:
@@ -950,48 +950,6 @@ Role database-a-0-role:
         - pods
       verbs:
         - get
-    - apiGroups:
-        - ""
-      resourceNames:
-        - orders-config
-        - orders-leader
-        - orders-sync
-      resources:
-        - configmaps
-      verbs:
-        - get
-        - patch
-    - apiGroups:
-        - ""
-      resourceNames:
-        - orders-failover
-      resources:
-        - configmaps
-      verbs:
-        - patch
-    - apiGroups:
-        - ""
-      resources:
-        - configmaps
-      verbs:
-        - create
-        - list
-        - watch
-    - apiGroups:
-        - ""
-      resources:
-        - pods
-      verbs:
-        - list
-        - watch
-    - apiGroups:
-        - ""
-      resourceNames:
-        - orders-a-0-0
-      resources:
-        - pods
-      verbs:
-        - patch
     - apiGroups:
         - ""
       resourceNames:
@@ -1060,14 +1018,24 @@ Role database-membership-role:
     - apiGroups:
         - ""
       resourceNames:
+        - orders-a-0-0
+        - orders-b-0-0
+        - orders-c-0-0
+      resources:
+        - pods
+      verbs:
+        - get
+    - apiGroups:
+        - ""
+      resourceNames:
         - orders-config
+        - orders-failover
         - orders-leader
         - orders-sync
       resources:
         - configmaps
       verbs:
-        - get
-        - patch
+        - delete
     - apiGroups:
         - ""
       resourceNames:
@@ -1141,9 +1109,6 @@ Service database-a-0-service:
       - name: postgresql
         port: 5432
         targetPort: 5432
-      - name: patroni
-        port: 8008
-        targetPort: 8008
     publishNotReadyAddresses: true
     selector:
       app.kubernetes.io/instance: orders
@@ -1183,10 +1148,6 @@ Service database-peers:
         port: 5432
         protocol: TCP
         targetPort: 5432
-      - name: patroni
-        port: 8008
-        protocol: TCP
-        targetPort: 8008
     publishNotReadyAddresses: true
     selector:
       app.kubernetes.io/component: member
@@ -1246,7 +1207,6 @@ StatefulSet database-a-0:
           quorum.dev/program-plan: '{"member":"orders-a-0","role":"member","zone":"a","disk":"/quorum/data","graceSeconds":300,"own":{"home":"/run/quorum","sockets":"/run/postgresql"}}'
         labels:
           app.kubernetes.io/component: member
-          cluster-name: orders
           quorum.dev/member: orders-a-0
           quorum.dev/role: member
           quorum.dev/zone: a
@@ -1295,7 +1255,7 @@ StatefulSet database-a-0:
                 valueFrom:
                   fieldRef:
                     fieldPath: status.podIP
-            image: ghcr.io/zalando/spilo-18:4.1-p2
+            image: postgres:18.7-trixie
             imagePullPolicy: IfNotPresent
             lifecycle:
               preStop:
@@ -1304,28 +1264,17 @@ StatefulSet database-a-0:
                     - bash
                     - /quorum/scripts/ask.sh
                     - stop
-            livenessProbe:
-              failureThreshold: 3
-              httpGet:
-                path: /liveness
-                port: 8008
-                scheme: HTTPS
-              periodSeconds: 10
-              timeoutSeconds: 5
             name: postgresql
             ports:
               - containerPort: 5432
                 name: postgresql
-              - containerPort: 8008
-                name: patroni
             readinessProbe:
-              failureThreshold: 15
+              failureThreshold: 30
               httpGet:
-                path: /readiness?lag=16MB
-                port: 8008
-                scheme: HTTPS
-              periodSeconds: 2
-              timeoutSeconds: 5
+                path: /ready
+                port: 8081
+              periodSeconds: 1
+              timeoutSeconds: 10
             resources:
               limits:
                 memory: 1Gi
@@ -1338,14 +1287,6 @@ StatefulSet database-a-0:
                 drop:
                   - ALL
               readOnlyRootFilesystem: true
-            startupProbe:
-              failureThreshold: 10800
-              httpGet:
-                path: /liveness
-                port: 8008
-                scheme: HTTPS
-              periodSeconds: 2
-              timeoutSeconds: 5
             volumeMounts:
               - mountPath: /quorum/scripts
                 name: scripts
@@ -1355,9 +1296,6 @@ StatefulSet database-a-0:
                 readOnly: true
               - mountPath: /quorum/certificates
                 name: certificates
-                readOnly: true
-              - mountPath: /var/run/secrets/kubernetes.io/serviceaccount
-                name: api
                 readOnly: true
               - mountPath: /quorum/data
                 name: data

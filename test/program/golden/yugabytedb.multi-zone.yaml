@@ -709,7 +709,7 @@ PersistentVolumeClaim database-master-a-0-disk:
     resources:
       requests:
         storage: 10Gi
-Role database-a-0-role:
+Role database-a-0-agent-role:
   apiVersion: rbac.authorization.k8s.io/v1
   kind: Role
   metadata:
@@ -720,7 +720,7 @@ Role database-a-0-role:
       quorum.dev/member: orders-a-0
       quorum.dev/role: member
       quorum.dev/zone: a
-    name: orders-a-0
+    name: orders-a-0-agent
     namespace: orders
   rules:
     - apiGroups:
@@ -802,7 +802,7 @@ Role database-certificates-role:
         - endpointslices
       verbs:
         - get
-Role database-master-a-0-role:
+Role database-master-a-0-agent-role:
   apiVersion: rbac.authorization.k8s.io/v1
   kind: Role
   metadata:
@@ -813,7 +813,7 @@ Role database-master-a-0-role:
       quorum.dev/member: orders-master-a-0
       quorum.dev/role: master
       quorum.dev/zone: a
-    name: orders-master-a-0
+    name: orders-master-a-0-agent
     namespace: orders
   rules:
     - apiGroups:
