@@ -32,8 +32,8 @@ export const stalled: Step = {
     },
 };
 
-/** The most seconds without writes when PostgreSQL is carried over from Patroni. */
-const LONGEST_CARRY_OVER = 30;
+/** The most milliseconds without writes when PostgreSQL is carried over from Patroni. */
+const LONGEST_CARRY_OVER = 30_000;
 
 const recordIn = async ({ namespace, name }: Journey) =>
     recordOf(await namespace.get("endpointslice", `${name}-write`));
