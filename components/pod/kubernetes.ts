@@ -177,7 +177,7 @@ export class Kubernetes {
     }
 }
 
-export const unlessMissing = <T>(request: Promise<T>): Promise<T | undefined> =>
+const unlessMissing = <T>(request: Promise<T>): Promise<T | undefined> =>
     request.catch((error: unknown) => {
         if (isMissing(error)) return undefined;
         throw error;

@@ -2,7 +2,7 @@
 // The API server orders all writes to it (optimistic locking by resourceVersion), so only one of two concurrent writers succeeds.
 
 import { isDeepStrictEqual } from "node:util";
-import type { Previous } from "../plan/previous";
+
 import { Formats } from "./formats";
 import type { Kubernetes, KubernetesObject } from "./kubernetes";
 import type { Disk, Epoch } from "./stamp";
@@ -17,7 +17,7 @@ interface Field<T> {
     write(value: T): string;
 }
 
-export type Entries = Readonly<Partial<Record<string, string>>>;
+type Entries = Readonly<Partial<Record<string, string>>>;
 
 const text = (annotation: string): Field<string> => ({
     annotation,
@@ -116,7 +116,7 @@ const PLANNED = {
     /** The major version that the newest update asks for, where members' pods do not depend on it. */
     wantedMajor: text("wanted-major"),
     /** The release from which the newest update takes the programs of the previous major version. */
-    previous: json<Previous>("previous"),
+    previous: json<{ readonly major: number; readonly image: string }>("previous"),
     /** The hash of the pods that the newest update wants. */
     pods: text("pods"),
     /** The member that the newest update restarts first. */

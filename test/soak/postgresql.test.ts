@@ -37,8 +37,10 @@ const writes = (cluster: Cluster) => cluster.acceptsWrites().then(() => cluster.
 
 /** Three attempts outlast a failover. */
 async function expectNoWrites({ client, hosts }: Cluster): Promise<void> {
-    for (const end = Date.now() + 12_000; Date.now() < end; await sleep(1000))
+    for (const end = Date.now() + 12_000; Date.now() < end;) {
         await expect(client.write(hosts.write, -Date.now())).rejects.toThrow();
+        await sleep(1000);
+    }
 }
 
 /** Its processes end, and no new pod starts until `bringBack`. Unlike a power cut, that spares the other members of its zone. */

@@ -5,12 +5,7 @@ import { allowedBy } from "../../specification/allowances";
 import type { Problem } from "../../specification/problems";
 import { GIB, MIB, parseQuantity } from "../../specification/quantity";
 import { majorOf } from "../../specification/series";
-import {
-    type ClusterSpec,
-    type CompleteSpec,
-    durabilityOf,
-    type PodSpec,
-} from "../../specification/spec";
+import { type CompleteSpec, durabilityOf, type PodSpec } from "../../specification/spec";
 import type { JobFacts, PodFacts } from "../../plan/facts";
 import { podOf } from "../../plan/names";
 import { SINGLE_ROLE } from "../../plan/topology";

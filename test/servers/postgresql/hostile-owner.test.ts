@@ -1,6 +1,6 @@
 // The owner of the application's database attacks the jobs, the status and the add-ons of PostgreSQL. The programs, the server and
 // PgBouncer are real.
-import { once } from "node:events";
+
 import { readFileSync } from "node:fs";
 
 import pg from "pg";

@@ -110,7 +110,7 @@ describe("a member that starts after a kill", () => {
     test.each([false, true])(
         "after the commit has the new data; between two renames: %s",
         async (isBetween) => {
-            const { cluster, disk, started } = killedAt("committed");
+            const { disk, started } = killedAt("committed");
             if (isBetween) renameSync(`${disk}/pgdata`, `${disk}/upgrade/old`);
             expect(await started()).toBe(NEW_IDENTITY);
             expect(existsSync(`${disk}/upgrade/new`)).toBe(false);
