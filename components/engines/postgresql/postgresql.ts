@@ -464,7 +464,7 @@ export const postgresql: Engine = {
         "with some hundred tables, whatever their size. Unlogged tables are emptied, as in a failover. A check comes first, and a failure returns to the old version (docs/upgrades.md).",
     stopOfAll: (record) =>
         isOfPatroni(record)
-            ? "the members' agents replace Patroni. ALL MEMBERS STOP TOGETHER, and reads and writes stop for about 20 s. Unlogged tables are emptied, as in a failover, and no other write is lost.  " +
+            ? "the members' agents replace Patroni. ALL MEMBERS STOP TOGETHER, and reads and writes stop for up to 30 s. Unlogged tables are emptied, as in a failover, and no other write is lost. " +
               "The previous release can take the cluster back until all members have their new pods, and not afterwards (CHANGELOG.md)."
             : undefined,
     upgradeCheck,
