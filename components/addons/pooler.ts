@@ -44,7 +44,7 @@ const MEMORY_LIMIT = "256Mi";
 /** For the containers that write the list of users. They have the memory of a job, because they run the same program. */
 const FOLLOWING = { cpu: "10m", memory: "128Mi" };
 const MAX_CLIENTS = 1000;
-/** A connection ends if its peer has taken no data for this time.  */
+/** A connection ends if its peer has taken no data for this time. */
 const SILENCE_SECONDS = 30;
 /** How long the server's certificate is valid: as long as its CA. PgBouncer reads it only at the start. */
 const CERTIFICATE_DAYS = 3650;

@@ -62,6 +62,15 @@ async function takeAway(cluster: Cluster, ...members: string[]): Promise<void> {
 const members = async (cluster: Cluster) =>
     [await cluster.leader(), ...(await cluster.followers())] as [string, string, string];
 
+/** Cuts the power of all members, so that one replica lacks acknowledged writes. */
+async function powerOffInTurn(cluster: Cluster) {
+    const [primary, confirming, lagging] = await members(cluster);
+    await power(cluster, "off", lagging);
+    await writes(cluster);
+    await power(cluster, "off", primary, confirming);
+    return { primary, confirming, lagging };
+}
+
 const DOUBLE_FAULTS: Step<FaultSubject>[] = [
     {
         title: "a new primary is lost after its first writes, and the former one returns first",
@@ -81,10 +90,7 @@ const DOUBLE_FAULTS: Step<FaultSubject>[] = [
     {
         title: "the primary is lost with the only replica that has its last writes",
         run: async (cluster) => {
-            const [primary, confirming, lagging] = await members(cluster);
-            await power(cluster, "off", lagging);
-            await writes(cluster);
-            await power(cluster, "off", primary, confirming);
+            const { primary, confirming, lagging } = await powerOffInTurn(cluster);
             await power(cluster, "on", lagging);
             await sleep(10_000);
             await expectNoWrites(cluster);
@@ -116,10 +122,7 @@ const DOUBLE_FAULTS: Step<FaultSubject>[] = [
     {
         title: "the record is lost while all members are down, and the one with the oldest data starts first",
         run: async (cluster) => {
-            const [primary, confirming, lagging] = await members(cluster);
-            await power(cluster, "off", lagging);
-            await writes(cluster);
-            await power(cluster, "off", primary, confirming);
+            const { primary, confirming, lagging } = await powerOffInTurn(cluster);
             await cluster.namespace.kubectl("delete", "endpointslice", `${cluster.name}-write`);
             await power(cluster, "on", lagging);
             const update = cluster.up();

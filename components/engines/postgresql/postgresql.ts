@@ -220,7 +220,6 @@ function member(facts: PodFacts): MemberPlan {
     const agent: AgentPart = { home: PRIVATE, sockets: SOCKETS };
     return {
         graceSeconds: GRACE_SECONDS,
-
         agent,
         server: {
             ...needs,

@@ -28,7 +28,6 @@ export const rehearsal: RehearsalPart = {
     },
     handsBack: false,
     // Every restart ends connections and refuses new ones. A new primary is read-only at first, and gets its slots later.
-
     loggedError:
         /\b(ERROR|FATAL|PANIC): {2}(?!the database system is|terminating \w+( process)? due to administrator|could not (connect to the primary|receive data from WAL|send end-of-streaming)|streaming replication receiver|cannot execute INSERT in a read-only|.*replication slot "quorum_\w+" does not exist).*/,
 };

@@ -5,7 +5,7 @@ import { rmSync } from "node:fs";
 import { podOf } from "../../../../plan/names";
 import { type ClusterRecord, union } from "../../../../pod/record";
 import { storeShared } from "../../../../pod/shared-files";
-import { historyName, parseHistory } from "../backup/wal";
+import { historyName, isSegmentName, parseHistory } from "../backup/wal";
 import { KEPT_TERMS } from "../leadership/history";
 import { leadershipOf } from "../leadership/record";
 import { DEFAULTS, PATRONI_FILE } from "../plans";
@@ -39,7 +39,7 @@ export async function markForeignData(context: Context, record: ClusterRecord): 
 
 async function reachedTimeline({ data }: Context): Promise<number> {
     const checkpointed = Number((await data.control())("Latest checkpoint's TimeLineID"));
-    const segments = data.list("pg_wal").filter((file) => file.length === 24);
+    const segments = data.list("pg_wal").filter(isSegmentName);
     // An empty history file is damaged, and does not say where its timeline begins.
     const begun = [...new Set(segments.map(timelineOf))].filter(
         (each) => data.read(`pg_wal/${historyName(each)}`) !== "",

@@ -20,7 +20,6 @@ export class Cluster {
         public readonly network: Network,
     ) {
         this.members = new Members(job.pod, network);
-
         this.pooler = new Pooler(job.pod, network);
     }
 

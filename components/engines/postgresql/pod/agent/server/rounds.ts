@@ -90,27 +90,11 @@ export class Rounds {
     }
 
     /** Keeps the slots and the configuration of a running server current: settings, the certificate, and the primary's address. */
-    private async tend({ server, now, state }: Seen): Promise<void> {
+    private async tend(seen: Seen): Promise<void> {
         const { local } = this;
+        const { server, now } = seen;
         if (server.is === "stopped") return;
-        if (server.is === "replica" && server.replayed > 0) {
-            // A vote and a handover wait for the replay.
-            if (
-                server.follows === undefined
-                    ? !server.hasReplayedAll
-                    : state?.successor === local.name
-            )
-                await endConflicts(local);
-            if (server.follows !== undefined && now >= this.limitsReadAt + SLOT_SECONDS) {
-                this.limitsReadAt = now;
-                if (await isOutgrown(local)) {
-                    local.log(
-                        `${local.name} restarts its server for the higher limits of the primary`,
-                    );
-                    return stop(local);
-                }
-            }
-        }
+        if (await this.tendReplay(seen)) return stop(local);
         const of = local.members().join();
         if (
             server.is === "primary" &&
@@ -126,6 +110,21 @@ export class Rounds {
         await reload(local, role);
         keepSettings(local);
         this.loaded = text;
+    }
+
+    /** Keeps the replay of a replica going. Resolves to whether its server must restart for that. */
+    private async tendReplay({ server, now, state }: Seen): Promise<boolean> {
+        const { local } = this;
+        if (server.is !== "replica" || server.replayed === 0) return false;
+        const follows = server.follows !== undefined;
+        // A handover and a vote wait for the replay.
+        const isAwaited = follows ? state?.successor === local.name : !server.hasReplayedAll;
+        if (isAwaited) await endConflicts(local);
+        if (!follows || now < this.limitsReadAt + SLOT_SECONDS) return false;
+        this.limitsReadAt = now;
+        if (!(await isOutgrown(local))) return false;
+        local.log(`${local.name} restarts its server for the higher limits of the primary`);
+        return true;
     }
 
     private async perform(step: Step, seen: Seen, version: Version | undefined): Promise<unknown> {
