@@ -2,7 +2,7 @@
 // replication, in the same run, with the same disturbances and the client of the cluster tests.
 import { disturbNetwork, healNetwork, kubectl, NODES, zoneDown, zoneUp } from "../sandbox/index.js";
 import { type Pod, restartsOf, signalPod } from "../test/harness/pods/kubernetes.js";
-import { type Report, sleep, Workload } from "../test/harness/pods/workload.js";
+import { type EngineClient, type Report, type Session, sleep, Workload } from "../test/harness/pods/workload.js";
 import { BenchCluster, type EngineName, MEMBERS } from "./cluster.js";
 import { AcknowledgedWrites, type Contender } from "./contender.js";
 import { compare, type Run, type Section, type Side, subjectOf } from "./measure.js";
@@ -10,12 +10,14 @@ import { rawGroupReplication } from "./raw-group-replication.js";
 import { rawPatroni } from "./raw-patroni.js";
 import { removeRaw } from "./raw.js";
 
-/** Duration of a power cut: longer than any failover in this benchmark. */
+/** Duration of an outage: longer than any failover in this benchmark. */
 const OUTAGE_MILLISECONDS = 40_000;
 /** A cluster can still look healthy directly after a disturbance. After this time, its state is known. */
 const AFTERWARDS_MILLISECONDS = 15_000;
 /** The same duration as in the fault tests (test/pods/steps/short-faults.ts). */
 const FAULT_SECONDS = 15;
+/** The time between two attempts to connect, while none has an answer. */
+const ATTEMPT_MILLISECONDS = 200;
 /** The databases' processes, as `pgrep` finds them. */
 const PROCESSES = "mysqld|postgres";
 
@@ -54,13 +56,14 @@ const DISTURBANCES: readonly Disturbance[] = [
             await sleep(AFTERWARDS_MILLISECONDS);
         },
     },
+        {
+        name: `primary's node cut off for ${OUTAGE_MILLISECONDS / 1000} s`,
+        happen: async (contender) =>
+            cutNetwork(OUTAGE_MILLISECONDS, [(await contender.leadersPod()).spec.nodeName]),
+    },
     {
         name: `nodes cut off from one another for ${FAULT_SECONDS} s`,
-        happen: async () => {
-            await disturbNetwork("cut");
-            await sleep(FAULT_SECONDS * 1000).finally(() => healNetwork());
-            await sleep(AFTERWARDS_MILLISECONDS);
-        },
+        happen: () => cutNetwork(FAULT_SECONDS * 1000),
     },
     { name: "zone of the primary without power", happen: cutPower },
 ];
@@ -75,6 +78,7 @@ export const gaps: Section = {
     title: "Failover time: write gaps",
     includes: [
         "A gap is the longest time between two acknowledged writes. One client writes a row every 20 ms, until all members are back and a write has succeeded. The benchmark fails if Quorum loses an acknowledged write.",
+                `On both sides the client gives a write up after 2 s. While no connection answers, it opens another every ${ATTEMPT_MILLISECONDS} ms. A client that waits for one attempt adds up to its connect timeout.`,
         "Both sides have three members over three zones, and the same image, resources and disks. MySQL has the same time limits on both sides, and Patroni the shortest lock that it accepts.",
         "Each round begins with pods that have never restarted. Kubernetes delays a further restart (CrashLoopBackOff), and then the gap can be as long as after a power cut.",
         "Quorum: the client uses the write Service. The planned switchover is a change of `primary` and `pulumi up`. ",
@@ -135,7 +139,7 @@ async function disturb(
 ): Promise<Report> {
     await replaceRestartedPods(contender);
     const report = await Workload.during(
-        await contender.client(),
+                eager(await contender.client()),
         await contender.hosts(),
         async () => {
             await happen(contender);
@@ -146,6 +150,25 @@ async function disturb(
         throw new Error(`"${name}" has not reached ${contender.name}: no write has failed`);
     return report;
 }
+
+/** Begins a further attempt to connect while earlier ones hang. Otherwise each gap would be a multiple of the client's time limit. */
+const eager = (client: EngineClient): EngineClient => ({
+    ...client,
+    connect: async (host) => {
+        const attempts: Promise<Session>[] = [];
+        let session: Session | void = undefined;
+        try {
+            while (!session) {
+                attempts.push(client.connect(host));
+                session = await Promise.race([...attempts, sleep(ATTEMPT_MILLISECONDS)]);
+            }
+            return session;
+        } finally {
+            for (const attempt of attempts)
+                attempt.then((other) => (other === session ? undefined : other.close())).catch(() => undefined);
+        }
+    },
+});
 
 /** The kubelet delays each restart of a container after its first (CrashLoopBackOff). A round must not inherit that from an earlier one. */
 async function replaceRestartedPods(contender: Contender): Promise<void> {
@@ -161,6 +184,12 @@ async function replaceRestartedPods(contender: Contender): Promise<void> {
 
 async function deletePod({ metadata: { namespace, name } }: Pod): Promise<void> {
     await kubectl(["delete", "pod", "--namespace", namespace, name, "--wait=false"]);
+    await sleep(AFTERWARDS_MILLISECONDS);
+}
+
+async function cutNetwork(milliseconds: number, nodes?: readonly string[]): Promise<void> {
+    await disturbNetwork("cut", nodes);
+    await sleep(milliseconds).finally(() => healNetwork());
     await sleep(AFTERWARDS_MILLISECONDS);
 }
 

@@ -1,4 +1,5 @@
-// PostgreSQL after two faults, and after many in a row. Each step ends with the check that every member has every acknowledged write.
+// PostgreSQL after two faults, after many in a row, and at full load. Each step ends with the check that every member has every acknowledged write.
+import { availableParallelism } from "node:os";
 import { describe, expect } from "vitest";
 import { leadershipOf } from "../../components/engines/postgresql/pod/leadership/record.js";
 import { recordOf } from "../../components/pod/record.js";
@@ -260,15 +261,26 @@ const FAULTS: Readonly<
     },
 };
 
+/** Runs three more writers beside the journey's own. */
+async function underFourWriters(cluster: Cluster, work: () => Promise<void>): Promise<void> {
+    const client = postgresqlClient(await cluster.password());
+    const workloads = Array.from({ length: 3 }, () => Workload.start(client, cluster.hosts));
+    try {
+        await work();
+    } finally {
+        for (const { ids } of await Promise.all(workloads.map((each) => each.stop())))
+            for (const id of ids) cluster.acknowledged.push(id);
+    }
+    await rejoined(cluster);
+}
+
 /** Faults come in pairs. The second one falls into the failover of the first, and the next pair begins with the first write. */
 const seededFaults = (round: number, count: number): Step<FaultSubject> => ({
     title: `${count} faults under four writers (seed ${SEED}, round ${round})`,
     run: async (cluster) => {
         const random = new Random(SEED * 1000 + round);
         const all = (await members(cluster)).toSorted();
-        const client = postgresqlClient(await cluster.password());
-        const workloads = Array.from({ length: 3 }, () => Workload.start(client, cluster.hosts));
-        try {
+                await underFourWriters(cluster, async () => {
             for (let begun = 0; begun < count;) {
                 const [primary, endings] = [
                     await cluster.leader(),
@@ -291,13 +303,37 @@ const seededFaults = (round: number, count: number): Step<FaultSubject> => ({
                 for (const end of endings.toReversed()) await end().catch(() => undefined);
                 await writes(cluster);
             }
-        } finally {
-            for (const { ids } of await Promise.all(workloads.map((each) => each.stop())))
-                for (const id of ids) cluster.acknowledged.push(id);
-        }
-        await rejoined(cluster);
+                });
     },
 });
+
+/** Takes a processor for a minute, and writes nothing. */
+const SPIN =
+    "DO $$ BEGIN WHILE clock_timestamp() < now() + interval '1 minute' LOOP END LOOP; END $$";
+
+const fullLoad: Step<FaultSubject> = {
+    title: "an hour in which every member has two endless queries for each processor",
+    run: async (cluster) => {
+        const termNow = async () => leadershipOf(await recordIn(cluster)).term;
+        const [before, end] = [await termNow(), Date.now() + 3_600_000];
+        let completed = 0;
+        const spin = async (member: string) => {
+            // A failover ends the queries of the former primary.
+            while (Date.now() < end)
+                await cluster.admin(member, "-c", SPIN).then(
+                    () => completed++,
+                    () => sleep(1000),
+                );
+        };
+        const sessions = (await members(cluster)).flatMap((member) =>
+            Array.from({ length: 2 * availableParallelism() }, () => member),
+        );
+        await underFourWriters(cluster, async () => void (await Promise.all(sessions.map(spin))));
+        expect(completed).toBeGreaterThan(50 * sessions.length);
+        console.log(`needless failovers: ${(await termNow()) - before}`);
+    },
+};
+
 
 describe("two faults", () => {
     const slots = { audit: { database: "app", plugin: "test_decoding" } };
@@ -310,6 +346,8 @@ describe("two faults", () => {
         { features: { images: [], config: { replicas: 2 } }, steps: [twoMembers] },
     );
 });
+
+describe("full load", () => journey(postgresql, { steps: [fullLoad] }));
 
 describe("many faults", () => {
     journey(postgresql, {
