@@ -5,6 +5,7 @@ import type { AgentVerbs } from "../../../../pod/agent/verbs";
 import { waitFor } from "../../../../pod/wait";
 import type { Context } from "./context";
 import { checkpoint, type Handover } from "./handover";
+import { ROUTING_SECONDS } from "./server/rounds";
 
 /** Kubernetes takes a pod that stops out of the Services. After so many seconds kube-proxy sends new reads to other members. */
 const UNREADY_SECONDS = 2;
@@ -29,7 +30,10 @@ export function stopVerbs(
                 return;
             }
             await drainReads(context);
+                        const hasLed = member.record.primary === member.name;
             if (!(await handover.request())) await pooler.pause("writes");
+            // Until kube-proxy has the new address, clients are refused here. Their connections to a pod that is gone would hang.
+            else if (hasLed) await clock.sleep(ROUTING_SECONDS);
         },
     };
 }
