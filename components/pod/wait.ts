@@ -20,6 +20,9 @@ export const SYSTEM_CLOCK: Clock = {
     sleep,
 };
 
+/** The pause between two looks of a wait that has lasted so many seconds. A short wait is not prolonged much, and a long one costs little. */
+export const pauseAfter = (seconds: number): number => Math.min(1, 0.1 + seconds / 30);
+
 interface Patience {
     readonly seconds: number;
     /** The pause between two looks, in seconds. Default: 1. */

@@ -7,6 +7,7 @@ import type { Pod } from "../pod";
 import { type Changes, type ClusterRecord, EMPTY_RECORD, hasValues, type Target } from "../record";
 import type { Waiting } from "../report";
 import { STARTED } from "../runner";
+import { pauseAfter } from "../wait";
 import { markersIn } from "./markers";
 import { DiskStamp } from "./stamp";
 
@@ -33,6 +34,7 @@ export class Member<Own = unknown> {
     /** When this agent has let the server start, by the pod's clock. */
     public startedAt = -Infinity;
     public readonly stamp: DiskStamp = new DiskStamp(this);
+    private waitingSince = 0;
     private node: string | undefined;
 
     public constructor(
@@ -120,12 +122,14 @@ export class Member<Own = unknown> {
         }
     }
 
-    /** Delays the start of the database by a second. The reason goes into the log if it is a new one, and into the member's report. */
+    /** Delays the start of the database a little. The reason goes into the log if it is a new one, and into the member's report. */
     public async waitBecause(reason: string, remedy?: string): Promise<void> {
+        const { clock } = this.pod;
+        if (!this.waiting) this.waitingSince = clock.now();
         if (reason !== this.waiting?.reason) {
             this.log(`${this.name} ${reason}${remedy === undefined ? "" : `. ${remedy}`}`);
         }
         this.waiting = { reason, remedy };
-        await this.pod.clock.sleep(1);
+        await clock.sleep(pauseAfter(clock.now() - this.waitingSince));
     }
 }

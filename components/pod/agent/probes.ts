@@ -10,6 +10,9 @@ import type { Observer } from "./observer";
 /** The age up to which a view answers a probe, in seconds. So requests from outside cannot keep the server busy. */
 const FRESH_SECONDS = 0.5;
 
+/** For so long after its start, a silent server is no fault, in seconds. */
+const STARTING_SECONDS = 30;
+
 /** Rejects if the port is in use. The kubelet shows no text of an answer, so the log has it. */
 export async function answerProbes(
     member: Member,
@@ -20,7 +23,12 @@ export async function answerProbes(
     let said: string | undefined;
     const whyUnready = async (): Promise<string> => {
         const { server, silence } = await observer.view(FRESH_SECONDS);
-        const why = server ? (server.unready ?? "") : `its server does not answer: ${silence!}`;
+        const isStarting =
+            !member.isStarted || member.pod.clock.now() < member.startedAt + STARTING_SECONDS;
+        const whySilent = isStarting
+            ? "its server has not opened yet"
+            : `its server does not answer: ${silence}`;
+        const why = server ? (server.unready ?? "") : whySilent;
         // A number of seconds or bytes that changes is no news.
         const news = why.replaceAll(/\d+/g, "");
         if (news !== said) member.log(`${member.name} is ${why ? `not ready: ${why}` : "ready"}`);

@@ -4,6 +4,7 @@ import { messageOf, Refused } from "../log";
 import type { Allowed, MembershipPlan, Update } from "../plans";
 import type { Pod } from "../pod";
 import { type Changes, type ClusterRecord, EMPTY_RECORD, hasValues, without } from "../record";
+import { pauseAfter } from "../wait";
 
 /** The seconds between two lines about a wait. */
 const REPORT_SECONDS = 10;
@@ -58,7 +59,7 @@ export class Job<Plan extends { readonly timeout: number } = { readonly timeout:
         this.movedAt = this.pod.clock.now();
     }
 
-    /** Repeats an attempt every second. Resolves to its result, or to `undefined` after so many seconds without progress. */
+    /** Repeats an attempt. Resolves to its result, or to `undefined` after so many seconds without progress. */
     public waitUpTo<T>(
         seconds: number,
         what: What,
@@ -174,7 +175,7 @@ export class Job<Plan extends { readonly timeout: number } = { readonly timeout:
                 [reportedAt, far] = [clock.now(), farther];
                 await this.stopIfReplaced();
             }
-            await clock.sleep(1);
+            await clock.sleep(pauseAfter(now - began));
         }
     }
 }

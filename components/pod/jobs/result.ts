@@ -4,6 +4,7 @@
 import { messageOf, Refused } from "../log";
 import { without } from "../record";
 import { type Report, STALE_SECONDS } from "../report";
+import { pauseAfter } from "../wait";
 import { listOf, missedMembers, readPasswords } from "./users";
 import type { ResultJob, ResultVerbs, UsersVerbs } from "./verbs";
 
@@ -23,7 +24,7 @@ export async function compareResult(job: ResultJob, users: UsersVerbs, verbs: Re
     let unmet = await comparison.differences();
     const end = job.age + Math.min(PATIENCE_SECONDS, plan.timeout);
     while (unmet.length > 0 && job.age < end) {
-        await pod.clock.sleep(1);
+        await pod.clock.sleep(pauseAfter(job.age));
         unmet = await comparison.differences();
     }
     if (missed.length + unmet.length > 0) {

@@ -34,7 +34,7 @@ export async function findRunning(
 ): Promise<Formed | undefined> {
     const { job } = context;
     const { forms } = job.plan;
-    await job.await(`${forms} does not answer, and no cluster runs${ifLost(context)}`, () =>
+    await job.await(`${forms} has not started, and no cluster runs${ifLost(context)}`, () =>
         hasAnswer(context, replication),
     );
     const running = await takeRunning(context, replication);
