@@ -21,7 +21,7 @@ export const SYSTEM_CLOCK: Clock = {
 };
 
 /** The pause between two looks of a wait that has lasted so many seconds. A short wait is not prolonged much, and a long one costs little. */
-export const pauseAfter = (seconds: number): number => Math.min(1, 0.1 + seconds / 30);
+export const pauseAfter = (seconds: number): number => (seconds < 15 ? 0.25 : 1);
 
 interface Patience {
     readonly seconds: number;

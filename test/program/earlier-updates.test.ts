@@ -1,10 +1,12 @@
 // An update meets what an earlier one has left: an interrupted update, or one by a release with shell scripts. The engine is the fake one.
 import { expect, test } from "vitest";
 import { DatabaseCluster, existingPlatform } from "../../components/index.js";
+import { EMPTY_RECORD } from "../../components/pod/record.js";
 import type { Running, RunningMember } from "../../components/running/running.js";
 import { registerHere } from "../../sandbox/pulumi-engine/here.js";
-import { withoutSecrets } from "../../sandbox/pulumi-engine/index.js";
+import { dependsOnTransitively, withoutSecrets } from "../../sandbox/pulumi-engine/index.js";
 import type { RunResult } from "../../sandbox/pulumi-engine/registration.js";
+import { named } from "./registered.js";
 import { see } from "./seeing.js";
 
 /** Rejects if the update must not go on to its deletions. */
@@ -64,6 +66,33 @@ test("an entry of the last completed update is refused, except in the unchanged 
     await expect(up(running, completed, next)).rejects.toThrow("was for the last update");
     const failed = await up(undefined, undefined, next);
     await expect(up(running, failed, next)).resolves.toMatchObject({ exitCode: 0 });
+});
+
+const NOTHING: Running = { namespace: {}, members: [], claims: [], jobs: [] };
+
+test.each([
+    [false, "nothing runs", NOTHING, {}],
+    [
+        true,
+        "it has settings to check",
+        NOTHING,
+        { engine: "mysql", settings: { long_query_time: "2" } },
+    ],
+    [
+        true,
+        "only the record is left",
+        { ...NOTHING, record: { ...EMPTY_RECORD, clusterId: "7" } },
+        {},
+    ],
+    [true, "members run", RUNNING, {}],
+    [true, "Kubernetes cannot be asked", undefined, {}],
+])("members wait for the check before a restart: %s, if %s", async (waits, _, running, more) => {
+    const result = await up(running, running?.reached || running?.record ? first : undefined, more);
+    const [member, check] = [
+        named(result, "kubernetes:apps/v1:StatefulSet", "database-b-0"),
+        named(result, "kubernetes:batch/v1:Job", "database-membership-upgrade"),
+    ];
+    expect(dependsOnTransitively(result, member.urn, check.urn)).toBe(waits);
 });
 
 const withScripts = { ...specification, agentImage: undefined };

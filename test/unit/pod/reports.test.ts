@@ -211,6 +211,19 @@ describe("the probes", () => {
         ]);
     });
 
+    test("call a silent server a fault only after the time for its start", async () => {
+        const scene = new Observed();
+        scene.observe.mockRejectedValue(new Error("refused"));
+        const probe = await probing(scene);
+        await probe("/ready");
+        vi.spyOn(scene.own, "isStarted", "get").mockReturnValue(true);
+        scene.own.startedAt = scene.clock.now();
+        await scene.clock.sleep(29).then(() => probe("/ready"));
+        expect(scene.lines).toEqual([`${A} is not ready: its server has not opened yet`]);
+        await scene.clock.sleep(1).then(() => probe("/ready"));
+        expect(scene.lines.at(-1)).toBe(`${A} is not ready: its server does not answer: refused`);
+    });
+
     test("get an answer in time from a server that hangs, which is asked only once", async () => {
         vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout"] });
         onTestFinished(() => void vi.useRealTimers());

@@ -65,7 +65,7 @@ describe("a member that starts", () => {
             ...[`--certs_dir=${run}/certificates`, "--logtostderr=true"],
         ]);
         expect([scene.clock.now(), scene.output]).toEqual([
-            2,
+            0.5,
             `${A} waits until DNS has the address 10.0.0.1 for ${host}`,
         ]);
         expect(readdirSync(`${run}/certificates`)).toEqual([
