@@ -154,6 +154,10 @@ export const lostArchiveSlot: Step = {
                 60,
                 async () => !(await hasSlot(leader, isBehind)),
             );
+            const kept = await sql(
+                leader,
+                `SELECT restart_lsn FROM pg_replication_slots WHERE ${own}`,
+            );
             await sql(
                 leader,
                 "ALTER SYSTEM SET max_slot_wal_keep_size = '96MB'",
@@ -161,7 +165,8 @@ export const lostArchiveSlot: Step = {
             );
             await eventually("the slot to lose its WAL", 60, async () => {
                 await sql(leader, "CHECKPOINT");
-                return hasSlot(leader, `${own} AND wal_status = 'lost'`);
+                // The agent may have replaced the lost slot already.
+                return !(await hasSlot(leader, `${own} AND restart_lsn = '${kept}'`));
             });
             await sql(
                 leader,
