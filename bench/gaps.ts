@@ -2,7 +2,13 @@
 // replication, in the same run, with the same disturbances and the client of the cluster tests.
 import { disturbNetwork, healNetwork, kubectl, NODES, zoneDown, zoneUp } from "../sandbox/index.js";
 import { type Pod, restartsOf, signalPod } from "../test/harness/pods/kubernetes.js";
-import { type EngineClient, type Report, type Session, sleep, Workload } from "../test/harness/pods/workload.js";
+import {
+    type EngineClient,
+    type Report,
+    type Session,
+    sleep,
+    Workload,
+} from "../test/harness/pods/workload.js";
 import { BenchCluster, type EngineName, MEMBERS } from "./cluster.js";
 import { AcknowledgedWrites, type Contender } from "./contender.js";
 import { compare, type Run, type Section, type Side, subjectOf } from "./measure.js";
@@ -56,7 +62,7 @@ const DISTURBANCES: readonly Disturbance[] = [
             await sleep(AFTERWARDS_MILLISECONDS);
         },
     },
-        {
+    {
         name: `primary's node cut off for ${OUTAGE_MILLISECONDS / 1000} s`,
         happen: async (contender) =>
             cutNetwork(OUTAGE_MILLISECONDS, [(await contender.leadersPod()).spec.nodeName]),
@@ -78,7 +84,7 @@ export const gaps: Section = {
     title: "Failover time: write gaps",
     includes: [
         "A gap is the longest time between two acknowledged writes. One client writes a row every 20 ms, until all members are back and a write has succeeded. The benchmark fails if Quorum loses an acknowledged write.",
-                `On both sides the client gives a write up after 2 s. While no connection answers, it opens another every ${ATTEMPT_MILLISECONDS} ms. A client that waits for one attempt adds up to its connect timeout.`,
+        `On both sides the client gives a write up after 2 s. While no connection answers, it opens another every ${ATTEMPT_MILLISECONDS} ms. A client that waits for one attempt adds up to its connect timeout.`,
         "Both sides have three members over three zones, and the same image, resources and disks. MySQL has the same time limits on both sides, and Patroni the shortest lock that it accepts.",
         "Each round begins with pods that have never restarted. Kubernetes delays a further restart (CrashLoopBackOff), and then the gap can be as long as after a power cut.",
         "Quorum: the client uses the write Service. The planned switchover is a change of `primary` and `pulumi up`. ",
@@ -139,7 +145,7 @@ async function disturb(
 ): Promise<Report> {
     await replaceRestartedPods(contender);
     const report = await Workload.during(
-                eager(await contender.client()),
+        eager(await contender.client()),
         await contender.hosts(),
         async () => {
             await happen(contender);
@@ -156,16 +162,21 @@ const eager = (client: EngineClient): EngineClient => ({
     ...client,
     connect: async (host) => {
         const attempts: Promise<Session>[] = [];
-        let session: Session | void = undefined;
+        let session: Session | undefined;
         try {
             while (!session) {
                 attempts.push(client.connect(host));
-                session = await Promise.race([...attempts, sleep(ATTEMPT_MILLISECONDS)]);
+                session = await Promise.race([
+                    ...attempts,
+                    sleep(ATTEMPT_MILLISECONDS).then(() => undefined),
+                ]);
             }
             return session;
         } finally {
             for (const attempt of attempts)
-                attempt.then((other) => (other === session ? undefined : other.close())).catch(() => undefined);
+                attempt
+                    .then((other) => (other === session ? undefined : other.close()))
+                    .catch(() => undefined);
         }
     },
 });

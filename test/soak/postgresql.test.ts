@@ -262,7 +262,7 @@ const FAULTS: Readonly<
 };
 
 /** Runs three more writers beside the journey's own. */
-async function underFourWriters(cluster: Cluster, work: () => Promise<void>): Promise<void> {
+async function underFourWriters(cluster: Cluster, work: () => Promise<unknown>): Promise<void> {
     const client = postgresqlClient(await cluster.password());
     const workloads = Array.from({ length: 3 }, () => Workload.start(client, cluster.hosts));
     try {
@@ -280,7 +280,7 @@ const seededFaults = (round: number, count: number): Step<FaultSubject> => ({
     run: async (cluster) => {
         const random = new Random(SEED * 1000 + round);
         const all = (await members(cluster)).toSorted();
-                await underFourWriters(cluster, async () => {
+        await underFourWriters(cluster, async () => {
             for (let begun = 0; begun < count;) {
                 const [primary, endings] = [
                     await cluster.leader(),
@@ -303,7 +303,7 @@ const seededFaults = (round: number, count: number): Step<FaultSubject> => ({
                 for (const end of endings.toReversed()) await end().catch(() => undefined);
                 await writes(cluster);
             }
-                });
+        });
     },
 });
 
@@ -328,12 +328,11 @@ const fullLoad: Step<FaultSubject> = {
         const sessions = (await members(cluster)).flatMap((member) =>
             Array.from({ length: 2 * availableParallelism() }, () => member),
         );
-        await underFourWriters(cluster, async () => void (await Promise.all(sessions.map(spin))));
+        await underFourWriters(cluster, () => Promise.all(sessions.map(spin)));
         expect(completed).toBeGreaterThan(50 * sessions.length);
         console.log(`needless failovers: ${(await termNow()) - before}`);
     },
 };
-
 
 describe("two faults", () => {
     const slots = { audit: { database: "app", plugin: "test_decoding" } };
