@@ -30,7 +30,7 @@ export function stopVerbs(
                 return;
             }
             await drainReads(context);
-                        const hasLed = member.record.primary === member.name;
+            const hasLed = member.record.primary === member.name;
             if (!(await handover.request())) await pooler.pause("writes");
             // Until kube-proxy has the new address, clients are refused here. Their connections to a pod that is gone would hang.
             else if (hasLed) await clock.sleep(ROUTING_SECONDS);
