@@ -84,6 +84,7 @@ export const gaps: Section = {
     title: "Failover time: write gaps",
     includes: [
         "A gap is the longest time between two acknowledged writes. One client writes a row every 20 ms, until all members are back and a write has succeeded. The benchmark fails if Quorum loses an acknowledged write.",
+        `On both sides the client gives a write up after 2 s. While no connection answers, it opens another every ${ATTEMPT_MILLISECONDS} ms. A client that waits for one attempt adds up to its connect timeout.`,
         "Both sides have three members over three zones, and the same image, resources and disks. MySQL has the same time limits on both sides, and Patroni the shortest lock that it accepts.",
         "Each round begins with pods that have never restarted. Kubernetes delays a further restart (CrashLoopBackOff), and then the gap can be as long as after a power cut.",
         "Quorum: the client uses the write Service. The planned switchover is a change of `primary` and `pulumi up`. ",
