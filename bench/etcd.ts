@@ -1,8 +1,9 @@
-// Three members of etcd on loopback ports, for comparison. They have etcd's defaults, so each write waits for two disks.
+// Three members of etcd on loopback ports, for comparison, with TLS for clients and between them. They have etcd's defaults, so each write waits for two disks.
 import { execa } from "execa";
-import { mkdtempSync, rmSync } from "node:fs";
+import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { freePort } from "../sandbox/cluster/bare-control-plane.js";
 import { stateDirectory } from "../sandbox/index.js";
+import { Authority } from "../sandbox/test/authority.js";
 import { binary } from "../sandbox/tools.js";
 import { EtcdClient } from "../test/harness/pods/etcd-client.js";
 import { MEMBERS } from "./cluster.js";
@@ -17,26 +18,40 @@ export async function startEtcd(): Promise<{ clients: EtcdClient[]; stop: () => 
     while (members.length < MEMBERS) {
         const [address, peer] = [
             `127.0.0.1:${await freePort()}`,
-            `http://127.0.0.1:${await freePort()}`,
+            `https://127.0.0.1:${await freePort()}`,
         ];
         members.push({ name: `member${members.length}`, address, peer });
     }
+    const authority = new Authority(`${folder}/authority`);
+    const [ca, pair] = [
+        authority.file("ca.crt"),
+        authority.issue("etcd", "IP:127.0.0.1", "DNS:etcd"),
+    ];
+    const tls = ["--", "--peer-"].flatMap((prefix) => [
+        ...[`${prefix}cert-file=${pair}`, `${prefix}key-file=${pair}`],
+        ...[`${prefix}trusted-ca-file=${ca}`, `${prefix}client-cert-auth`],
+    ]);
     const processes = members.map(({ name, address, peer }) =>
         execa(
             binary("etcd"),
             [
                 ...[`--name=${name}`, `--data-dir=${folder}/${name}`],
                 ...[
-                    `--listen-client-urls=http://${address}`,
-                    `--advertise-client-urls=http://${address}`,
+                    `--listen-client-urls=https://${address}`,
+                    `--advertise-client-urls=https://${address}`,
                 ],
                 ...[`--listen-peer-urls=${peer}`, `--initial-advertise-peer-urls=${peer}`],
+                ...tls,
                 `--initial-cluster=${members.map((each) => `${each.name}=${each.peer}`).join()}`,
             ],
             { stdio: "ignore", reject: false },
         ),
     );
-    const clients = members.map(({ address }) => new EtcdClient(address));
+    const [cafile, certfile] = [readFileSync(ca, "utf8"), readFileSync(pair, "utf8")];
+    const datastore = { servers: "", cafile, certfile, keyfile: certfile };
+    const clients = members.map(
+        ({ address }) => new EtcdClient(address, { datastore, name: "etcd" }),
+    );
     const stop = async () => {
         clients.forEach((client) => client.close());
         processes.forEach((each) => each.kill("SIGKILL"));

@@ -27,9 +27,9 @@ export const kine: Section = {
     title: "Kine against etcd",
     includes: [
         `One client sends the requests of an API server to [Kine](kine.md) and to etcd. Objects have ${OBJECT_BYTES} bytes, and each store has ${OBJECTS} of them.`,
-        "Kine's two instances and the database's three members run in pods, with TLS. etcd's three members are plain processes without TLS, which favours etcd. Both wait for their disks.",
+        "Kine's two instances and the database's three members run in pods. etcd's three members are plain processes. Both have TLS on every connection, and wait for their disks.",
         `The changes are those of ${NODES} nodes in an hour, without the pauses: ${PERIODS} periods of ${NODES * RENEWALS} updates from ${WRITERS} writers. A compaction follows each period, and keeps that period's revisions. In a real hour, PostgreSQL's vacuum would run more often.`,
-        "An instance of Kine looks once a second for the writes of other instances. An API server has one connection for each kind of object, so this delay concerns control planes with several API servers.",
+        "An instance of Kine looks every 20 ms for the writes of other instances. Kine's writes [commit one at a time](kine.md#how-api-servers-stay-right), and etcd's in batches.",
     ],
     run: async (run, atEnd) => {
         for (const engine of run.engines) {
@@ -185,7 +185,7 @@ class Store {
         const delays: number[] = [];
         while (delays.length < WATCHED_WRITES) {
             // Otherwise each write would come directly after one of Kine's looks.
-            await sleep(Math.random() * (place === 0 ? 100 : 1000));
+            await sleep(Math.random() * 100);
             const event = within(EVENT_SECONDS, new Promise<void>((resolve) => (seen = resolve)));
             delays.push(await timed(() => Promise.all([this.write("/registry/pods/one"), event])));
         }

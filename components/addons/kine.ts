@@ -4,14 +4,12 @@
 import * as k8s from "@pulumi/kubernetes";
 import * as pulumi from "@pulumi/pulumi";
 import { MIB, parseQuantity } from "../specification/quantity";
-import type { ClusterSpec } from "../specification/spec";
-import { addOnServices, objectNames, serviceAddress } from "../plan/names";
+import { addOnServices, serviceAddress } from "../plan/names";
 import { PATHS } from "../pod/paths";
-import type { KinePlan } from "../pod/plans";
-import { readText } from "../engines/bundle";
+import type { KineInstancePlan, KinePlan } from "../pod/plans";
 import { jobContainers } from "../engines/containers";
-import { KINE_DATABASE, KINE_USER, type KinePart } from "../engines/engine";
-import { resources } from "../engines/requests";
+import type { KinePart } from "../engines/engine";
+import { resources, SMALL } from "../engines/requests";
 import type { Cluster } from "../objects/cluster";
 import { registerPassword } from "../objects/password";
 import { registerJob } from "../objects/job";
@@ -23,18 +21,18 @@ import {
     type ClusterAddOn,
     followingPasswords,
     openPorts,
-    reachable,
     registerBudget,
     registerInstances,
     registerService,
 } from "./instances";
+import { KINE_ACCOUNT, kineSecret, podAsKine } from "./kine-pod";
 import { hasKineExporter, registerKineExporter } from "./monitoring/kine-exporter";
 
 /** etcd's client port. */
 const PORT = 2379;
 const METRICS_PORT = 8080;
-/** What an instance needs at rest. `kine.memoryLimit` is its limit. */
-const REQUESTS = { cpu: "50m", memory: "64Mi" };
+/** What an instance needs at rest, with its supervisor. `kine.memoryLimit` is its limit. */
+const REQUESTS = { cpu: "50m", memory: "128Mi" };
 /**
  * The share of the memory limit from which Go collects garbage more often (GOMEMLIMIT). Go does not know the container's limit. Two lists of
  * 195 MiB took 1413 MiB without that variable, and 626 MiB with it.
@@ -47,9 +45,6 @@ const HEAP_SHARE = 0.8;
  * applications need some of them.
  */
 const POOL = 40;
-/** Longest life of a connection. One that survives a change of the primary reads from the previous primary until this limit closes it. */
-const CONNECTION_LIFETIME = "60s";
-
 /**
  * Time limit of a step of a compaction, which is a transaction that deletes old revisions. If it takes longer, it is rolled back, and the next
  * one has more to delete. With Kine's default, 5 s, the table of a slow database grows without end (k3s-io/k3s#10619, #11901).
@@ -57,39 +52,11 @@ const CONNECTION_LIFETIME = "60s";
 const COMPACTION = { KINE_COMPACT_TIMEOUT: "60s" };
 
 /**
- * Rows in one query for new rows. Kine repeats that query twice for each id that a conflicting write has left unused, and all watches wait.
- * 600 such ids between rows of 40 KB took 76 s with Kine's default, 500, and 29 s with 100. With fewer, Kine would pause after each query.
+ * An instance learns about the writes of the others by a query. With Kine's default, 1 s, an API server would see them that much later.
+ * Kine repeats that query twice for each revision that a conflicting write has left unused, so it fetches fewer rows than the default 500.
  */
-const POLLING = { KINE_POLL_BATCH_SIZE: "100" };
+const POLLING = { KINE_DATASTORE_POLL_INTERVAL: "20ms", KINE_POLL_BATCH_SIZE: "100" };
 
-const METRICS = `wget -qO- http://127.0.0.1:${METRICS_PORT}/metrics`;
-/** Kine's count of its queries for new rows. It makes one each second, while it has a connection. */
-const POLLS = `$(${METRICS} | grep '^kine_sql_total.*AfterAll')`;
-/** Succeeds while the database refuses connections. A restart would not help then. */
-const IS_UNCONNECTED = `${METRICS} | grep -q '^go_sql_in_use_connections.* 0$'`;
-
-/**
- * Fails while that count stands still although connections are in use. An image without this metric passes. It has two causes:
- * - The primary's machine is lost. Without a time limit, all watches would be silent until TCP gives up, which takes 15 minutes.
- * - Kine keeps a connection for ever if it cannot prepare that query, until it has none left (pkg/drivers/generic, prepare).
- */
-const isPolling = ({ hasReadTimeout }: KinePart): k8s.types.input.core.v1.Probe => ({
-    exec: {
-        command: [
-            "sh",
-            "-c",
-            `old=${POLLS}; sleep 8; [ -z "$old" ] || [ "$old" != "${POLLS}" ] || ${IS_UNCONNECTED}`,
-        ],
-    },
-    periodSeconds: 10,
-    timeoutSeconds: 20,
-    failureThreshold: hasReadTimeout ? 6 : 2,
-    // Kine would wait for that query.
-    terminationGracePeriodSeconds: 1,
-});
-
-/** Time in which an instance must listen. Kine first waits up to 300 s for the database (pkg/drivers/generic, OpenDB), except for MySQL. */
-const STARTUP_SECONDS = 330;
 /** Grace period of an instance. Kine itself lets requests finish for 2 s (pkg/endpoint, GracefulStopTimeout). */
 const GRACE_SECONDS = 15;
 /** How long the certificates are valid: as long as those of kubeadm, which a control plane uses together with these. */
@@ -107,10 +74,6 @@ export interface KineOutput {
     /** Name of the Secret with ca.crt, client.crt and client.key, for clients. */
     certificates: pulumi.Output<string>;
 }
-
-const namesOf = (spec: ClusterSpec) => ({
-    database: `${spec.name}-kine-database`,
-});
 
 /** Kine on a cluster whose engine supports it. */
 interface KineAddOn extends ClusterAddOn {
@@ -163,13 +126,12 @@ function registerKine(cluster: Cluster, members: readonly pulumi.Resource[]): Ki
     const deployment = registerInstances(kine, {
         replicas: spec.kine!.replicas,
         graceSeconds: GRACE_SECONDS,
-        annotations,
-        containers: [kineContainer(kine)],
-        volumes: [certificatesVolume(kine), ...authorityOf(kine).volumes],
+        ...instancePod(kine, annotations),
+
         after: [account, database, certificates],
     });
     if (hasKineExporter(spec, engine)) {
-        registerKineExporter(cluster, namesOf(spec).database, {
+        registerKineExporter(cluster, {
             annotations,
             after: [account, database],
         });
@@ -199,7 +161,7 @@ datastore-keyfile: /etc/rancher/k3s/datastore/client.key`;
  */
 function registerDatabaseAccount({ cluster, kind, part }: KineAddOn) {
     const { facts, spec, named } = cluster;
-    const name = namesOf(spec).database;
+    const name = kineSecret(spec);
     const text = registerPassword(cluster, `${spec.name}-kine`, part.passwordEnd);
     const endpoint = pulumi.secret(text.apply((value) => part.endpoint(facts, value)));
     const account = new k8s.core.v1.Secret(
@@ -214,21 +176,15 @@ function registerDatabaseAccount({ cluster, kind, part }: KineAddOn) {
     return { account, annotations: followingPasswords(endpoint) };
 }
 
-/** Registers the job that creates Kine's database, its user and the schema, as far as they are missing. */
+/** Registers the job that creates Kine's database, its user and the table, as far as they are missing. */
 function registerDatabase(
     { cluster, part }: KineAddOn,
     annotations: Annotations,
 ): k8s.batch.v1.Job {
     const { engine, facts, spec } = cluster;
-    const names = namesOf(spec);
-    const plan: Omit<KinePlan, "own"> = {
-        timeout: spec.membershipTimeout,
-        database: KINE_DATABASE,
-        user: KINE_USER,
-        schema: readText(part.schema),
-    };
+    const plan: Omit<KinePlan, "own"> = { timeout: spec.membershipTimeout, ...KINE_ACCOUNT };
     return registerJob(cluster, {
-        name: names.database,
+        name: kineSecret(spec),
         component: "kine-database",
         // Another password runs the job again.
         annotations,
@@ -241,7 +197,7 @@ function registerDatabase(
             {
                 name: "password",
                 secret: {
-                    secretName: names.database,
+                    secretName: kineSecret(spec),
                     items: [{ key: "password", path: "password" }],
                     defaultMode: 0o440,
                 },
@@ -251,66 +207,78 @@ function registerDatabase(
 }
 
 const CERTIFICATES = "/etc/kine/certificates";
-const DATABASE = "/etc/kine/database";
+/** The supervisor's container has a copy of Kine's program here. It is linked statically (k3s-io/kine, scripts/build). */
+const PROGRAM = { name: "kine", mountPath: "/quorum/kine" };
 
-/** How Kine gets the certificate of the members' CA, with which it verifies the database. */
-const authorityOf = ({ cluster: { spec } }: ClusterAddOn) => ({
-    arguments: [`--ca-file=${DATABASE}/ca.crt`],
-    mounts: [{ name: "database", mountPath: DATABASE, readOnly: true }],
-    volumes: [{ name: "database", configMap: { name: objectNames(spec).certificates } }],
-});
-
-function kineArguments(replicas: number): string[] {
+function kineCommand(replicas: number): string[] {
     const connections = Math.floor(POOL / replicas);
     return [
+        `${PROGRAM.mountPath}/kine`,
         `--listen-address=0.0.0.0:${PORT}`,
         `--server-cert-file=${CERTIFICATES}/server.crt`,
         `--server-key-file=${CERTIFICATES}/server.key`,
         // Clients must show a certificate of the same CA, because the etcd interface has no users.
         `--trusted-ca-file=${CERTIFICATES}/ca.crt`,
+        `--ca-file=${PATHS.certificates}/ca.crt`,
         `--metrics-bind-address=:${METRICS_PORT}`,
         "--metrics-ignore-tls-config",
         `--datastore-max-open-connections=${connections}`,
-        `--datastore-max-idle-connections=${Math.ceil(connections / 2)}`,
-        `--datastore-connection-max-lifetime=${CONNECTION_LIFETIME}`,
+        // A new connection costs as much as several writes.
+        `--datastore-max-idle-connections=${connections}`,
     ];
 }
 
-function kineContainer(kine: KineAddOn): k8s.types.input.core.v1.Container {
+/** What Kine's supervisor gets (pod/jobs/kine/supervisor.ts). Kine inherits the environment. */
+export function supervision(part: KinePart, replicas: number) {
+    const plan: KineInstancePlan = {
+        ...KINE_ACCOUNT,
+        command: kineCommand(replicas),
+        metrics: `http://127.0.0.1:${METRICS_PORT}/metrics`,
+    };
+    return { plan, env: { ...COMPACTION, ...POLLING, ...part.options } };
+}
+
+function instancePod(kine: KineAddOn, annotations: Annotations) {
     const { spec } = kine.cluster;
     const { image, memoryLimit, replicas } = spec.kine!;
     const room = resources(spec, REQUESTS, memoryLimit);
     const GOMEMLIMIT = `${Math.floor((HEAP_SHARE * parseQuantity(room.limits.memory)) / MIB)}MiB`;
-    const variables = { ...COMPACTION, ...POLLING, GOMEMLIMIT, ...kine.part.options };
-    const authority = authorityOf(kine);
-    return {
+    const { plan, env } = supervision(kine.part, replicas);
+    const pod = podAsKine(kine.cluster, "kine-instance", annotations, {
         name: "kine",
+        env: { ...env, GOMEMLIMIT },
+        plan: JSON.stringify(plan),
+        ports: [
+            { name: "etcd", port: PORT, scope: "client" },
+            { name: "metrics", port: METRICS_PORT, scope: "client" },
+        ],
+        // It does not need the database. Otherwise all instances would leave the Service while the database is away.
+        readiness: { tcp: PORT, periodSeconds: 2, timeoutSeconds: 3, failureThreshold: 8 },
+    });
+    const supervisor = pod.containers[0]!;
+    const mounts = [
+        { name: "certificates", mountPath: CERTIFICATES, readOnly: true },
+        { ...PROGRAM, readOnly: true },
+    ];
+    const copy = {
+        name: "program",
         image,
         imagePullPolicy: spec.imagePullPolicy,
-        args: [...kineArguments(replicas), ...authority.arguments],
-        env: [
-            // The endpoint contains the password. Kine accepts an endpoint as an argument or from the environment, and not from a file
-            // (k3s-io/kine, pkg/app/app.go).
-            {
-                name: "KINE_ENDPOINT",
-                valueFrom: { secretKeyRef: { name: namesOf(spec).database, key: "endpoint" } },
-            },
-            ...Object.entries(variables).map(([name, value]) => ({ name, value })),
-        ],
-        ports: [
-            { name: "etcd", containerPort: PORT },
-            { name: "metrics", containerPort: METRICS_PORT },
-        ],
-        resources: room,
+        command: ["cp", "/bin/kine", PROGRAM.mountPath],
+        resources: resources(spec, SMALL),
         securityContext: RESTRICTED,
-        // Probes have no client certificate, so these two only open a connection. Neither needs the database. Otherwise all instances would
-        // leave the Service while the database is away, and clients would be refused instead of waiting.
-        startupProbe: reachable(PORT, 2, STARTUP_SECONDS / 2),
-        readinessProbe: reachable(PORT, 5, 3),
-        livenessProbe: isPolling(kine.part),
-        volumeMounts: [
-            { name: "certificates", mountPath: CERTIFICATES, readOnly: true },
-            ...authority.mounts,
+        volumeMounts: [PROGRAM],
+    };
+    return {
+        ...pod,
+        initContainers: [copy],
+        containers: [
+            {
+                ...supervisor,
+                resources: room,
+                volumeMounts: [...supervisor.volumeMounts, ...mounts],
+            },
         ],
+        volumes: [...pod.volumes, certificatesVolume(kine), { name: PROGRAM.name, emptyDir: {} }],
     };
 }

@@ -195,11 +195,9 @@ export interface KinePart {
     /** The reasons why a cluster with this specification cannot serve Kine. */
     readonly validate: (spec: CompleteSpec) => Problem[];
     /**
-     * Kine's `--endpoint`: the driver and the write Service, with the user {@link KINE_USER}. Kine gets the certificate of the members' CA.
+     * Kine's `--endpoint`: the driver and the write Service, with Kine's user. Kine gets the certificate of the members' CA.
      */
     readonly endpoint: (facts: PodFacts, password: string) => string;
-    /** True if {@link endpoint} limits the wait for an answer. The probe then waits longer before it restarts an instance whose query hangs. */
-    readonly hasReadTimeout?: true;
     /** The end of Kine's password, for servers that require more than letters and digits. A change replaces Kine's instances. */
     readonly passwordEnd?: string;
     /** The server's settings that Kine needs. They are defaults of `quorum:settings` while the add-on is on. */
@@ -213,20 +211,9 @@ export interface KinePart {
      * an image that supports {@link endpoint}.
      */
     readonly plainRefusal?: string;
-    /** The file with the statements that create Kine's tables. */
-    readonly schema: string;
-    /** The job that creates the database, its user and the schema if they are missing. */
+    /** The job that creates the database, its user and the table if they are missing. */
     readonly database: (facts: PodFacts) => JobPart;
 }
-
-/** Kine's database and its user. The user has rights on this database only. */
-export const KINE_DATABASE = "kine";
-export const KINE_USER = "kine";
-/**
- * How long a server waits for Kine inside a transaction, in seconds. Kine sends each insert and its commit separately. If its machine is lost
- * in between, the watches of all other instances wait for that transaction. Their probe would restart them after 18 s.
- */
-export const KINE_IDLE_SECONDS = 8;
 
 /** How an engine is backed up and restored: the add-on backup, and `origin`. */
 interface BackupPart {

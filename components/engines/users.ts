@@ -17,6 +17,7 @@ export function usersContainers(
         timeout: spec.membershipTimeout,
         users: usersOf(spec).map(({ name, access, rights }) => ({ name, access, rights })),
         databases: databasesOf(spec),
+        hasKine: spec.addons.includes("kine"),
     };
     const part = engine.choices.users!.job(facts);
     const [program, ...tools] = jobContainers(engine, facts, command, part, plan);

@@ -28,16 +28,19 @@ const SECONDS_EACH = 3;
 const KEYS = ["users", "databases", "logicalDecoding"] as const;
 
 /**
- * Whether the cluster has the job. Without users it may still have some to lock: those of an earlier update or stack, or those in the data
+ * Whether the cluster has the job. Without users it may still have some to lock: Kine's, those of an earlier update or stack, or those in the data
  * of its origin. So a cluster that has had the job keeps it.
  */
 function hasJob({ engine, spec }: Cluster, running: Running | undefined): boolean {
     const specifications = [spec, running?.reached?.specification];
+    const hadKine = [at(specifications[1], ["addons"])].flat().includes("kine");
+
     return (
         engine.choices.users !== undefined &&
         (usersOf(spec).length > 0 ||
             spec.adopt ||
             specifications.some((each) => KEYS.some((key) => at(each, [key]))) ||
+            (hadKine && !spec.addons.includes("kine")) ||
             Boolean(running?.record?.users) ||
             (spec.origin !== undefined && !spec.origin.server))
     );

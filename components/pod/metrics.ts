@@ -42,7 +42,8 @@ export const METRICS = {
         "From when the next verification is overdue",
     quorum_backup_verification_failed: "1 if the last verification has failed",
     quorum_backup_size_bytes: "The size of the archive",
-    quorum_kine_revision: "The newest revision in Kine's table. Each write adds one",
+    quorum_kine_revision:
+        "The newest revision in Kine's table. Each write adds one, and a jump many",
     quorum_kine_compacted_revision: "The revision up to which old rows are deleted",
 } as const;
 

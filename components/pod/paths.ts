@@ -19,7 +19,7 @@ export const PATHS = {
     recordAccess: "/quorum/record-access",
     /** `ZONE.server`, `ZONE.token` and `ZONE.ca.crt` of the other Kubernetes clusters, for jobs. */
     remotes: "/quorum/remotes",
-    /** Only in the job and the exporter of the add-on Kine. */
+    /** Only in the pods of the add-on Kine. */
     kinePassword: "/quorum/kine-password",
     /** The token of the service account, where every Kubernetes client looks for it.  */
     api: "/var/run/secrets/kubernetes.io/serviceaccount",

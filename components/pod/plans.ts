@@ -103,6 +103,8 @@ export interface UsersPlan<Own = unknown> extends JobPlan<Own> {
     /** The Secret `<cluster>-users` has their passwords. */
     readonly users: readonly Account[];
     readonly databases: readonly Database[];
+    /** Without the add-on, Kine's account is locked. */
+    readonly hasKine: boolean;
 }
 
 export interface KineAccount {
@@ -110,10 +112,23 @@ export interface KineAccount {
     readonly user: string;
 }
 
-export interface KinePlan<Own = unknown> extends JobPlan<Own>, KineAccount {
-    /** The statements that create Kine's tables where they are missing. */
-    readonly schema: string;
+export type KinePlan<Own = unknown> = JobPlan<Own> & KineAccount;
+
+export interface KineInstancePlan extends KineAccount {
+    /** Kine's program and its arguments. */
+    readonly command: readonly string[];
+    /** The URL of Kine's metrics. */
+    readonly metrics: string;
 }
+
+/** Kine's database and its user. The user has rights on this database only. */
+export const KINE_DATABASE = "kine";
+export const KINE_USER = "kine";
+/**
+ * How long a server waits for Kine inside a transaction, in seconds. Kine sends each insert and its commit separately. If its machine is lost
+ * in between, the writes of all other instances wait for that transaction. Kubernetes' controllers end after 10 s without a write.
+ */
+export const KINE_IDLE_SECONDS = 6;
 
 /** The distinguished name of a certificate. */
 export interface Subject {

@@ -15,7 +15,8 @@ import {
     userSecret,
     usersOf,
 } from "../plan/users";
-import { type Engine, KINE_DATABASE, type ReservedNames } from "../engines/engine";
+import { KINE_DATABASE } from "../pod/plans";
+import type { Engine, ReservedNames } from "../engines/engine";
 import type { Running } from "../running/running";
 import type { StoredResource } from "../running/state";
 import { ADMIN_DATABASE } from "./addons/pooler";

@@ -7,15 +7,16 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import https from "node:https";
 import { createServer, type AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { basename, join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { TreeObject } from "../pulumi/property-tree.js";
 import { binary, ensureTools } from "../tools.js";
+import type { Datastore } from "./datastore.js";
 
 const START_SECONDS = 60;
 
 export interface ApiRequest {
-    readonly method: "GET" | "POST" | "PATCH" | "DELETE";
+    readonly method: "GET" | "POST" | "PUT" | "PATCH" | "DELETE";
     /** Includes the query. */
     readonly path: string;
     readonly body?: TreeObject;
@@ -29,9 +30,11 @@ export interface ControlPlane {
     /** The text of a kubeconfig with all rights. */
     readonly kubeconfig: string;
     /** Resolves to the API server's answer. Throws an error with the server's message if the request is refused. */
-    request(request: ApiRequest): Promise<TreeObject>;
+    readonly request: (request: ApiRequest) => Promise<TreeObject>;
     stop(): Promise<void>;
 }
+
+export type ApiServer = Omit<ControlPlane, "stop"> & AsyncDisposable;
 
 export async function freePort(): Promise<number> {
     const server = createServer();
@@ -94,89 +97,111 @@ async function untilReady(request: ControlPlane["request"], process: ResultPromi
     }
 }
 
-export async function startControlPlane(): Promise<ControlPlane> {
-    await ensureTools(["etcd", "kubernetes"], (line) => console.log(line));
-    const folder = mkdtempSync(join(tmpdir(), "quorum-control-plane-"));
-    const running: ResultPromise[] = [];
-    const run = (file: string, args: readonly string[]): ResultPromise => {
-        const log = join(folder, `${String(running.length)}.log`);
-        const process = execa(file, args, { stdout: { file: log }, stderr: { file: log } });
-        running.push(process);
+/** Processes with a folder for their files and logs. Disposing ends them, and deletes the folder. */
+class Processes implements AsyncDisposable {
+    public readonly folder = mkdtempSync(join(tmpdir(), "quorum-control-plane-"));
+    private readonly running: ResultPromise[] = [];
+    private isStopped = false;
+
+    /** Writes a file, and returns its path. */
+    public file(name: string, text: string): string {
+        writeFileSync(join(this.folder, name), text);
+        return join(this.folder, name);
+    }
+
+    public run(file: string, args: readonly string[]): ResultPromise {
+        const log = { file: this.logOf(file) };
+        const process = execa(file, args, { stdout: log, stderr: log });
+        process.catch(() => undefined);
+        this.running.push(process);
         return process;
-    };
-    let isStopped = false;
-    const keepRunning = async (file: string, args: readonly string[]): Promise<void> => {
-        while (!isStopped) {
-            await run(file, args).catch(() => undefined);
+    }
+
+    public logOf(file: string): string {
+        return join(this.folder, `${basename(file)}.log`);
+    }
+
+    public async keepRunning(file: string, args: readonly string[]): Promise<void> {
+        while (!this.isStopped) {
+            await this.run(file, args).catch(() => undefined);
             await sleep(1000, undefined, { ref: false });
         }
-    };
-    const stop = async (): Promise<void> => {
-        isStopped = true;
+    }
+
+    public async [Symbol.asyncDispose](): Promise<void> {
+        this.isStopped = true;
         // In reverse order, so that no process waits for one that has already ended.
-        for (const process of running.reverse()) {
+        for (const process of this.running.reverse()) {
             process.kill("SIGKILL");
             await process.catch(() => undefined);
         }
-        rmSync(folder, { recursive: true, force: true });
-    };
-    try {
-        const [etcdPort, peerPort, apiPort] = [
-            await freePort(),
-            await freePort(),
-            await freePort(),
-        ];
-        const etcd = `http://127.0.0.1:${etcdPort}`;
-        const peer = `http://127.0.0.1:${peerPort}`;
-        const store = run(binary("etcd"), [
-            `--data-dir=${join(folder, "etcd")}`,
-            `--listen-client-urls=${etcd}`,
-            `--advertise-client-urls=${etcd}`,
-            `--listen-peer-urls=${peer}`,
-            `--initial-advertise-peer-urls=${peer}`,
-            `--initial-cluster=default=${peer}`,
-            "--unsafe-no-fsync",
-        ]);
-        store.catch(() => undefined);
-        const key = join(folder, "service-account.key");
-        const { privateKey } = generateKeyPairSync("rsa", { modulusLength: 2048 });
-        writeFileSync(key, privateKey.export({ type: "pkcs8", format: "pem" }));
-        const token = randomBytes(16).toString("hex");
-        writeFileSync(join(folder, "tokens.csv"), `${token},test,test,system:masters\n`);
-        const server = `https://127.0.0.1:${apiPort}`;
-        const apiServer = run(binary("kubernetes", "kube-apiserver"), [
-            `--etcd-servers=${etcd}`,
-            "--bind-address=127.0.0.1",
-            "--advertise-address=127.0.0.1",
-            `--secure-port=${apiPort}`,
-            `--cert-dir=${join(folder, "certificates")}`,
-            `--token-auth-file=${join(folder, "tokens.csv")}`,
-            "--authorization-mode=RBAC",
-            "--service-account-issuer=https://kubernetes.default.svc",
-            `--service-account-key-file=${key}`,
-            `--service-account-signing-key-file=${key}`,
-            "--service-cluster-ip-range=10.96.0.0/16",
-            // No controller creates the service accounts that this plugin assigns to pods.
-            "--disable-admission-plugins=ServiceAccount",
-        ]);
-        const kubeconfig = kubeconfigFor(server, token);
-        const request = (asked: ApiRequest) => send(server, token, asked);
-        await untilReady(request, apiServer).catch((error: unknown) => {
-            const log = readFileSync(join(folder, "1.log"), "utf8").split("\n").slice(-20);
-            throw new Error(`The API server did not start: ${log.join("\n")}`, { cause: error });
-        });
-        const file = join(folder, "kubeconfig");
-        writeFileSync(file, kubeconfig);
-        // It was seen to end on a busy machine. Without it, every deletion would wait until its time limit.
-        void keepRunning(binary("kubernetes", "kube-controller-manager"), [
-            `--kubeconfig=${file}`,
-            "--controllers=garbage-collector-controller,namespace-controller",
-            "--leader-elect=false",
-            "--secure-port=0",
-        ]);
-        return { kubeconfig, request, stop };
-    } catch (error) {
-        await stop();
-        throw error;
+        rmSync(this.folder, { recursive: true, force: true });
     }
+}
+
+/** Starts an API server. `datastore` has its options without the prefix `etcd-`: `servers`, and the texts of the files. */
+export async function startApiServer(
+    datastore: Partial<Datastore> & Pick<Datastore, "servers">,
+): Promise<ApiServer> {
+    await using onFailure = new AsyncDisposableStack();
+    const processes = onFailure.use(new Processes());
+    const { privateKey } = generateKeyPairSync("rsa", { modulusLength: 2048 });
+    const pem = privateKey.export({ type: "pkcs8", format: "pem" }).toString();
+    const key = processes.file("service-account.key", pem);
+    const [token, port] = [randomBytes(16).toString("hex"), await freePort()];
+    const program = binary("kubernetes", "kube-apiserver");
+    const process = processes.run(program, [
+        ...Object.entries(datastore).map(
+            ([name, text]) =>
+                `--etcd-${name}=${name === "servers" ? text : processes.file(name, text)}`,
+        ),
+        "--bind-address=127.0.0.1",
+        "--advertise-address=127.0.0.1",
+        `--secure-port=${port}`,
+        `--cert-dir=${join(processes.folder, "certificates")}`,
+        `--token-auth-file=${processes.file("tokens.csv", `${token},test,test,system:masters\n`)}`,
+        "--authorization-mode=RBAC",
+        "--service-account-issuer=https://kubernetes.default.svc",
+        `--service-account-key-file=${key}`,
+        `--service-account-signing-key-file=${key}`,
+        "--service-cluster-ip-range=10.96.0.0/16",
+        // No controller creates the service accounts that this plugin assigns to pods.
+        "--disable-admission-plugins=ServiceAccount",
+    ]);
+    const server = `https://127.0.0.1:${port}`;
+    const request = (asked: ApiRequest) => send(server, token, asked);
+    await untilReady(request, process).catch((error: unknown) => {
+        const log = readFileSync(processes.logOf(program), "utf8").split("\n").slice(-20);
+        throw new Error(`The API server did not start: ${log.join("\n")}`, { cause: error });
+    });
+    const started = onFailure.move();
+    const kubeconfig = kubeconfigFor(server, token);
+    return { kubeconfig, request, [Symbol.asyncDispose]: () => started.disposeAsync() };
+}
+
+export async function startControlPlane(): Promise<ControlPlane> {
+    await ensureTools(["etcd", "kubernetes"], (line) => console.log(line));
+    await using onFailure = new AsyncDisposableStack();
+    const processes = onFailure.use(new Processes());
+    const servers = `http://127.0.0.1:${await freePort()}`;
+    const peer = `http://127.0.0.1:${await freePort()}`;
+    void processes.run(binary("etcd"), [
+        `--data-dir=${join(processes.folder, "etcd")}`,
+        `--listen-client-urls=${servers}`,
+        `--advertise-client-urls=${servers}`,
+        `--listen-peer-urls=${peer}`,
+        `--initial-advertise-peer-urls=${peer}`,
+        `--initial-cluster=default=${peer}`,
+        "--unsafe-no-fsync",
+    ]);
+    const { kubeconfig, request } = onFailure.use(await startApiServer({ servers }));
+    // It was seen to end on a busy machine. Without it, every deletion would wait until its time limit.
+    void processes.keepRunning(binary("kubernetes", "kube-controller-manager"), [
+        `--kubeconfig=${processes.file("kubeconfig", kubeconfig)}`,
+        "--controllers=garbage-collector-controller,namespace-controller",
+        "--leader-elect=false",
+        "--secure-port=0",
+    ]);
+    const started = onFailure.move();
+    return { kubeconfig, request, stop: () => started.disposeAsync() };
 }

@@ -16,8 +16,7 @@ export const kine: ImageRecipe = {
         files: { "/bin/kine": binary("kine") },
         programs: ["busybox", "curl"],
         folders: ["/tmp", "/etc", "/proc", "/sys", "/dev", "/var", "/run"],
-        // A shell, for probes.
-        links: { "/bin/sh": "busybox" },
+        links: { "/bin/sh": "busybox", "/bin/cp": "busybox" },
     },
     usually: 2,
 };

@@ -2,6 +2,7 @@
 // The tests do not prove that a control plane works with it: test/pods/steps/kine.ts does.
 import { beforeAll, describe, expect, test } from "vitest";
 import { parse } from "yaml";
+import { type KineInstancePlan, PLAN_ANNOTATION } from "../../components/pod/plans.js";
 import {
     dependsOnTransitively,
     runProgram,
@@ -30,21 +31,28 @@ const withKine = (engine: Able, over: Record<string, string> = {}, previous?: Ru
 const ENDPOINTS: Readonly<Record<Exclude<Able, "yugabytedb">, (password: string) => string>> = {
     mysql: (password) =>
         `mysql://kine:${password}@tcp(orders.orders.svc.cluster.local:3306)/kine?rejectReadOnly=true` +
-        "&timeout=5s&readTimeout=30s&writeTimeout=30s&innodb_lock_wait_timeout=30&wait_timeout=8&max_execution_time=0&sql_select_limit=18446744073709551615" +
+        "&interpolateParams=true&timeout=5s&readTimeout=30s&writeTimeout=30s&innodb_lock_wait_timeout=30&wait_timeout=6&max_execution_time=0&sql_select_limit=18446744073709551615" +
         "&autocommit=1&completion_type=0&sql_big_selects=1&sql_safe_updates=0&transaction_isolation=%27READ-COMMITTED%27",
     postgresql: (password) =>
         `postgres://kine:${password}@orders.orders.svc.cluster.local:5432/kine?channel_binding=require&target_session_attrs=read-write` +
-        "&connect_timeout=5&statement_timeout=0&transaction_timeout=0&lock_timeout=0&synchronous_commit=on&idle_in_transaction_session_timeout=8s",
+        "&connect_timeout=5&statement_timeout=0&transaction_timeout=0&lock_timeout=0&synchronous_commit=on&idle_in_transaction_session_timeout=6s" +
+        "&client_connection_check_interval=1s&plan_cache_mode=force_generic_plan&jit=off&enable_seqscan=off&enable_bitmapscan=off&enable_hashjoin=off&enable_mergejoin=off&enable_material=off",
 };
 
 const CONTAINER = "spec.template.spec.containers[0]";
+
+function commandOf(result: RunResult): readonly string[] {
+    const path = "spec.template.metadata.annotations";
+    const annotations = inputOf(result, "Deployment database-kine", path) as PropertyMap;
+    return (JSON.parse(annotations[PLAN_ANNOTATION] as string) as KineInstancePlan).command;
+}
 
 describe.each(["mysql", "postgresql"] as const)("Kine on %s", (engine) => {
     let without: RunResult;
     let result: RunResult;
     beforeAll(async () => {
-        // The add-on brings these settings. A change of them restarts the members.
-        const settings = '{"binlog_row_image":"NOBLOB","innodb_autoinc_lock_mode":"1"}';
+        // The add-on brings this setting. A change of it restarts the members.
+        const settings = '{"binlog_row_image":"NOBLOB"}';
         without = await up(engine, engine === "mysql" ? { settings } : {});
         result = await withKine(engine, {}, without);
     });
@@ -189,26 +197,27 @@ describe("Kine on any engine", () => {
     });
 
     test("serves TLS only, to clients of its own CA, without the CA's key", () => {
-        const container = inputOf(result, "Deployment database-kine", CONTAINER) as PropertyMap;
-        expect(container["args"]).toEqual([
+        expect(commandOf(result)).toEqual([
+            "/quorum/kine/kine",
             "--listen-address=0.0.0.0:2379",
             "--server-cert-file=/etc/kine/certificates/server.crt",
             "--server-key-file=/etc/kine/certificates/server.key",
             "--trusted-ca-file=/etc/kine/certificates/ca.crt",
+            "--ca-file=/quorum/certificates/ca.crt",
             "--metrics-bind-address=:8080",
             "--metrics-ignore-tls-config",
             "--datastore-max-open-connections=20",
-            "--datastore-max-idle-connections=10",
-            "--datastore-connection-max-lifetime=60s",
-            "--ca-file=/etc/kine/database/ca.crt",
+            "--datastore-max-idle-connections=20",
         ]);
-        expect(
-            inputOf(
-                result,
-                "Deployment database-kine",
-                "spec.template.spec.volumes[0].secret.items",
-            ),
-        ).toEqual(["ca.crt", "server.crt", "server.key"].map((key) => ({ key, path: key })));
+        const volumes = inputOf(result, "Deployment database-kine", "spec.template.spec.volumes");
+        expect((volumes as PropertyMap[]).flatMap(({ secret }) => secret ?? [])).toEqual([
+            { secretName: "orders-kine-database", defaultMode: 0o440 },
+            {
+                secretName: "orders-kine-certificates",
+                items: ["ca.crt", "server.crt", "server.key"].map((key) => ({ key, path: key })),
+                defaultMode: 0o440,
+            },
+        ]);
     });
 
     test("tells Go its memory limit", () => {
@@ -268,9 +277,7 @@ describe("Kine on any engine", () => {
             "database-kine",
             "database-reached",
         ]);
-        expect(inputOf(three, "Deployment database-kine", `${CONTAINER}.args`)).toContain(
-            "--datastore-max-open-connections=13",
-        );
+        expect(commandOf(three)).toContain("--datastore-max-open-connections=13");
     });
 
     test("is announced when it is removed, and its database stays", async () => {
@@ -282,7 +289,7 @@ describe("Kine on any engine", () => {
         expect(
             removed.messages.filter(({ severity }) => severity === "info").map(({ text }) => text),
         ).toEqual([
-            "orders: Kine is removed with its certificates: EVERY CONTROL PLANE THAT USES IT STOPS. Its database stays. So does its user kine, whose password no rotation changes any more: lock that user. If Kine is added again, control planes need new certificates.",
+            "orders: Kine is removed with its certificates: EVERY CONTROL PLANE THAT USES IT STOPS. Its database stays, and its user kine is locked. If Kine is added again, control planes need new certificates.",
         ]);
     });
 });
@@ -304,23 +311,12 @@ test("Kine on yugabytedb has its own driver; K3s does not have that, and uses th
         config: { ...BASE, engine: "yugabytedb", addons: '["kine"]', kine: `{"image":"${image}"}` },
     });
     expect(result.exitCode).toBe(0);
-    const container = `${CONTAINER}.image`;
+    const container = "spec.template.spec.initContainers[0].image";
     expect(inputOf(result, "Deployment database-kine", container)).toBe(image);
     const secret = inputOf(result, "Secret database-kine-database", "stringData") as PropertyMap;
     expect(secret["endpoint"]).toBe(
-        `yugabytedb://kine:${secret["password"] as string}@orders.orders.svc.cluster.local:5433/kine?sslmode=verify-full&connect_timeout=5&statement_timeout=0&lock_timeout=0&idle_in_transaction_session_timeout=8s`,
+        `yugabytedb://kine:${secret["password"] as string}@orders.orders.svc.cluster.local:5433/kine?sslmode=verify-full&connect_timeout=5&statement_timeout=0&lock_timeout=0&idle_in_transaction_session_timeout=6s`,
     );
     const job = inputOf(result, "Job database-kine-database", "spec.template.metadata");
     expect(JSON.stringify(job)).toMatch(/CREATE TABLE IF NOT EXISTS kine/);
-    const pod = inputOf(result, "Deployment database-kine", "spec.template.spec") as PropertyMap;
-    expect(valueAt(pod, "containers[0].args")).toContain("--ca-file=/etc/kine/database/ca.crt");
-    expect(valueAt(pod, "containers[0].volumeMounts[1]")).toEqual({
-        name: "database",
-        mountPath: "/etc/kine/database",
-        readOnly: true,
-    });
-    expect(valueAt(pod, "volumes[1]")).toEqual({
-        name: "database",
-        configMap: { name: "orders-certificates" },
-    });
 });

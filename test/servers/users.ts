@@ -9,7 +9,7 @@ import { databasesOf, usersOf } from "../../components/plan/users.js";
 import { isAllowed, logIn, type Login, runAs, type Statement } from "../harness/pods/logins.js";
 import { type Ending, succeeded } from "../harness/servers/container.js";
 import { Bench, LocalCluster } from "../harness/servers/pods.js";
-import { Scripts } from "../harness/servers/scripts.js";
+import { KINE_PASSWORD, Scripts } from "../harness/servers/scripts.js";
 import type { Server } from "../harness/servers/servers.js";
 import { given } from "../unit/given.js";
 
@@ -184,7 +184,7 @@ export class Scene {
     private job(name: "users" | "user-passwords", config: Config): Promise<Ending> {
         const { engine, facts } = this.cluster;
         const spec = this.specOf(config);
-        const plan = { users: usersOf(spec), databases: databasesOf(spec) };
+        const plan = { users: usersOf(spec), databases: databasesOf(spec), hasKine: false };
         return this.scripts.job(name, engine.choices.users!.job(facts), plan);
     }
 }
@@ -342,6 +342,22 @@ export function testUsers(dialect: Dialect, more: (scene: Scene) => void): Scene
         const rows = await scene.run("billing", "our_archive", dialect.read("later"));
         expect(rows).toMatchObject([{ word: "first row" }]);
     });
+
+    test.runIf(dialect.engine.kine)(
+        "Kine's user is locked without the add-on, until that is added again",
+        async () => {
+            const mayLogIn = () =>
+                isAllowed(
+                    runAs({ ...scene.login("kine"), password: KINE_PASSWORD }, "kine", "SELECT 1"),
+                );
+            succeeded(await scene.scripts.kineJob());
+            expect(await mayLogIn()).toBe(true);
+            expect(await scene.up()).toMatch(/These are locked: .*kine/);
+            expect(await mayLogIn()).toBe(false);
+            succeeded(await scene.scripts.kineJob());
+            expect(await mayLogIn()).toBe(true);
+        },
+    );
 
     test("the last user is locked too", async () => {
         const billing = scene.login("billing");

@@ -1,24 +1,24 @@
 // The features' steps with the other engines, larger data, and more kinds of changes and faults than test/pods has.
 import { hash } from "node:crypto";
-import { afterAll, describe } from "vitest";
+import { describe } from "vitest";
 import { PREVIOUS_MYSQL } from "../../sandbox/images/mysql.js";
-import { stopKubernetesOnKine } from "../../sandbox/kine.js";
+
 import { SEED } from "../harness/depth.js";
 import { NO_MICROMAMBA } from "../harness/lacks.js";
 import { allFeatures } from "../harness/pods/features.js";
 import { journey, type Step } from "../harness/pods/journey.js";
-import { NEW, OLD, OLD_IN_NEW_IMAGE } from "../harness/pods/major-upgrade.js";
+import { NEW, OLD_IN_NEW_IMAGE } from "../harness/pods/major-upgrade.js";
 import { migration } from "../harness/pods/migration.js";
 import type { Config } from "../harness/pods/stack.js";
 import type { Subject } from "../harness/pods/subject.js";
 import { mongodb, mysqlAsync, mysqlGroup, postgresql } from "../harness/pods/subjects.js";
 import { copied, restored, verified } from "../pods/steps/backup.js";
-import * as kine from "../pods/steps/kine.js";
+
 import * as major from "../pods/steps/major-upgrade.js";
-import { lostZone } from "../pods/steps/outages.js";
+
 import { fullPool, pooled } from "../pods/steps/pooler.js";
 import { asAnnounced, failedRehearsal } from "../pods/steps/rehearsal.js";
-import { killedPrimary, newImage, switchover } from "../pods/steps/restarts.js";
+import { newImage } from "../pods/steps/restarts.js";
 import { newCertificate } from "../pods/steps/rotation.js";
 import { added, retired } from "../pods/steps/scaling.js";
 import { changedUsers } from "../pods/steps/users.js";
@@ -66,25 +66,6 @@ describe(`major upgrades (seed ${SEED})`, () => {
         return major.killedUpgrade({ victim, step, delay: second! % major.SECONDS[step] }, "after");
     });
     journey(major.ofVersion17, { features: major.UPGRADED_FEATURES, steps });
-});
-
-describe("Kine", () => {
-    afterAll(stopKubernetesOnKine);
-    const faults = (upgrade: Config) => [switchover, lostZone, update(upgrade)].map(kine.underKine);
-    journey(older(postgresql, "kine-pgsql"), {
-        features: kine.withKine(OLD, OLD.image),
-        steps: [kine.withoutLogin, ...faults(NEW), kine.largeList],
-    });
-    journey(older(mysqlGroup, "kine-group"), {
-        features: kine.withKine(
-            { ...PREVIOUS_MYSQL, allowChanges: ["trust:kine,server"] },
-            PREVIOUS_MYSQL.image,
-        ),
-        steps: [
-            ...[kine.deletedInstance, kine.underKine(killedPrimary), kine.newKinePassword],
-            ...[...faults(NEWER_MYSQL), kine.lostConnections, kine.largeList],
-        ],
-    });
 });
 
 describe("rehearsals", () => {

@@ -1,16 +1,13 @@
-// The exporter of Kine's table (pod/jobs/kine-exporter.ts). Its pod has Kine's password and no other secret.
+// The exporter of Kine's table (pod/jobs/kine/exporter.ts).
 
 import type { CompleteSpec } from "../../specification/spec";
-import { objectNames } from "../../plan/names";
 import { allowsExporters } from "../../plan/users";
 import { METRICS_PORT } from "../../pod/metrics";
-import { PATHS } from "../../pod/paths";
-import { METRICS, running } from "../../engines/containers";
-import { type ContainerPlan, type Engine, KINE_DATABASE, KINE_USER } from "../../engines/engine";
-import { clusterEnvironment } from "../../engines/shared";
+import { METRICS } from "../../engines/containers";
+import type { Engine } from "../../engines/engine";
 import type { Cluster } from "../../objects/cluster";
-import { containersOf, planAnnotation, volumes } from "../../objects/pod";
 import { addOnOf, type Instances, registerInstances } from "../instances";
+import { KINE_ACCOUNT, podAsKine } from "../kine-pod";
 import { TARGET_LABEL } from "./exporters";
 
 /** The label `member` of its series. */
@@ -25,20 +22,14 @@ export const hasKineExporter = (spec: CompleteSpec, engine: Engine): boolean =>
     engine.exporter !== undefined &&
     allowsExporters(spec);
 
-/** `secret` is the name of the Secret with Kine's password. */
 export function registerKineExporter(
     cluster: Cluster,
-    secret: string,
-    instances: Pick<Instances, "annotations" | "after">,
+    { annotations, after }: Pick<Instances, "annotations" | "after">,
 ): void {
-    const { facts, spec } = cluster;
-    const plan: ContainerPlan = {
-        ...running(facts, "jobs", "kine-exporter"),
+    const pod = podAsKine(cluster, "kine-exporter", annotations, {
         name: "exporter",
-        env: clusterEnvironment(facts),
-        plan: JSON.stringify({ database: KINE_DATABASE, user: KINE_USER }),
+        plan: JSON.stringify(KINE_ACCOUNT),
         ports: [METRICS],
-        secrets: { [PATHS.kinePassword]: secret },
         resources: RESOURCES,
         readiness: {
             tcp: METRICS_PORT.port,
@@ -46,26 +37,9 @@ export function registerKineExporter(
             timeoutSeconds: 3,
             failureThreshold: 3,
         },
-    };
-    // The Secret with the members' certificates also has their key.
-    const authority = { name: "authority", mountPath: PATHS.certificates, readOnly: true };
-    const { containers } = containersOf(cluster, [plan], (each) => ({
-        ...each,
-        volumeMounts: [...(each.volumeMounts as []), authority],
-    }));
+    });
     registerInstances(
         { ...addOnOf(cluster, "monitoring"), name: `${addOnOf(cluster, "kine").name}-exporter` },
-        {
-            replicas: 1,
-            graceSeconds: 5,
-            labels: { [TARGET_LABEL]: KINE_TARGET },
-            containers: containers as [],
-            volumes: [
-                ...volumes(cluster, [plan]),
-                { name: authority.name, configMap: { name: objectNames(spec).certificates } },
-            ],
-            ...instances,
-            annotations: { ...instances.annotations, ...planAnnotation([plan]) },
-        },
+        { ...pod, replicas: 1, graceSeconds: 5, labels: { [TARGET_LABEL]: KINE_TARGET }, after },
     );
 }

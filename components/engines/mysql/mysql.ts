@@ -9,14 +9,12 @@ import type { PodFacts } from "../../plan/facts";
 import { type Member, SINGLE_ROLE } from "../../plan/topology";
 import { databaseNames } from "../../plan/users";
 import { PATHS } from "../../pod/paths";
+import { KINE_DATABASE, KINE_IDLE_SECONDS, KINE_USER } from "../../pod/plans";
 import { hashOf } from "../bundle";
 import {
     askingAgent,
     type Engine,
     type JobPart,
-    KINE_DATABASE,
-    KINE_IDLE_SECONDS,
-    KINE_USER,
     type KinePart,
     type MemberPlan,
     type Port,
@@ -347,8 +345,9 @@ const KINE_READ_SECONDS = 30;
  * Parameters of Kine's connections (github.com/go-sql-driver/mysql).
  * - No `tls`: with that parameter Kine would ignore the CA that it is given.
  * - `rejectReadOnly`: when a member that no longer leads refuses a write, the connection is closed, and the next one goes to the primary.
+ * - `interpolateParams`: otherwise the server prepares each statement, and runs it only once.
  * - `readTimeout`: the longest wait for an answer of a lost machine. Kine's watch has no limit of its own.
- * - `innodb_lock_wait_timeout`: Kine waits by a lock for a write that commits late. If that wait fails, its watches never get that write.
+ * - `innodb_lock_wait_timeout`: each write waits by a lock for the previous one.
  * - `wait_timeout`: MySQL has no limit that applies only inside a transaction.
  * - `max_execution_time`, `sql_select_limit`: Kine returns a list that the server has cut off as if it were whole.
  * - `autocommit`, `completion_type`: Kine acknowledges an insert without a commit. `quorum:settings.init_connect` may change both.
@@ -357,6 +356,7 @@ const KINE_READ_SECONDS = 30;
  */
 const KINE_PARAMETERS = [
     "rejectReadOnly=true",
+    "interpolateParams=true",
     "timeout=5s",
     `readTimeout=${KINE_READ_SECONDS}s`,
     "writeTimeout=30s",
@@ -375,17 +375,12 @@ const kine: KinePart = {
     validate: () => [],
     endpoint: ({ service }, password) =>
         `mysql://${KINE_USER}:${password}@tcp(${service("")}:${SQL.port})/${KINE_DATABASE}?${KINE_PARAMETERS}`,
-    hasReadTimeout: true,
+
     // validate_password with policy MEDIUM requires these characters. The passwords of the other accounts also have them
     // (pod/jobs/passwords.ts).
     passwordEnd: "-Aa1",
-    settings: (spec) => ({
-        // Kine fills an id that has no row yet, and then refuses the id's own insert as `AlreadyExists`. In this mode, an insert has its row
-        // before the next one gets an id.
-        innodb_autoinc_lock_mode: "1",
-        // Otherwise a compaction logs every object that it deletes. A group refuses so large a transaction (memoryPlan), and Kine exits.
-        ...(isGroup(spec) && { binlog_row_image: "NOBLOB" }),
-    }),
+    // Otherwise a compaction logs every object that it deletes. A group refuses so large a transaction (memoryPlan), and Kine exits.
+    settings: (spec) => ({ ...(isGroup(spec) && { binlog_row_image: "NOBLOB" }) }),
     options: {
         // Writes wait during each step of a compaction. 100 revisions are Kine's minimum, and 1000 its default.
         KINE_COMPACT_BATCH_SIZE: "100",
@@ -394,7 +389,7 @@ const kine: KinePart = {
         // Kine exits if `readTimeout` ends a step.
         KINE_COMPACT_TIMEOUT: `${KINE_READ_SECONDS - 5}s`,
     },
-    schema: path.join(__dirname, "kine-schema.sql"),
+
     database: () => ({ own: {} }),
 };
 

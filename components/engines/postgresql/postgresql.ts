@@ -10,14 +10,12 @@ import type { JobFacts, PodFacts } from "../../plan/facts";
 import { podOf } from "../../plan/names";
 import { SINGLE_ROLE } from "../../plan/topology";
 import { PATHS } from "../../pod/paths";
+import { KINE_DATABASE, KINE_IDLE_SECONDS, KINE_USER } from "../../pod/plans";
 import {
     type AccessRule,
     askingAgent,
     type Engine,
     type JobPart,
-    KINE_DATABASE,
-    KINE_IDLE_SECONDS,
-    KINE_USER,
     type KinePart,
     type MemberPlan,
     type Needs,
@@ -359,6 +357,17 @@ function upgradeRefusal(from: string, to: string): string | undefined {
  */
 const ENCRYPTED = { sslmode: "require", channel_binding: "require" };
 
+/**
+ * Each of Kine's queries is best answered by lookups in indexes, whatever its values are. Planning them takes longer than running them, so a
+ * connection plans each one once. The planner does not know then how few rows are new, and would read the whole table in each poll.
+ */
+const KINE_PLANS = [
+    "plan_cache_mode=force_generic_plan&jit=off",
+    ...["seqscan", "bitmapscan", "hashjoin", "mergejoin", "material"].map(
+        (way) => `enable_${way}=off`,
+    ),
+].join("&");
+
 const kine: KinePart = {
     validate: (spec) =>
         durabilityOf(spec) === "async" && spec.replicas > 1
@@ -375,13 +384,13 @@ const kine: KinePart = {
     // Without `sslmode` Kine verifies the server by its CA file (pkg/drivers/pgsql, prepareConfig).
     // After a failover the write Service may lead to the old primary for a moment. With `read-write` Kine refuses a session there.
     // Kine returns a list that the server has cut off as if it were whole. So the server's time limits must not apply.
-    // Kine waits by a lock for a write that commits late. If that wait fails, its watches never get that write.
+    // Each write waits by a lock for the previous one.
     // A default of a role or a database may turn `synchronous_commit` off, and a failover would then lose revisions.
     endpoint: ({ service }, password) =>
         `postgres://${KINE_USER}:${password}@${service("")}:${SQL.port}/${KINE_DATABASE}?` +
         "channel_binding=require&target_session_attrs=read-write&connect_timeout=5&statement_timeout=0&transaction_timeout=0&lock_timeout=0&synchronous_commit=on" +
-        `&idle_in_transaction_session_timeout=${KINE_IDLE_SECONDS}s`,
-    schema: path.join(__dirname, "kine/schema.sql"),
+        `&idle_in_transaction_session_timeout=${KINE_IDLE_SECONDS}s&client_connection_check_interval=1s&${KINE_PLANS}`,
+
     database: () => ({ own: {} }),
 };
 

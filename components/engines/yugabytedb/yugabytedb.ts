@@ -9,13 +9,12 @@ import { compareSeries, seriesOf } from "../../specification/series";
 import type { CompleteSpec } from "../../specification/spec";
 import type { JobFacts, PodFacts } from "../../plan/facts";
 import { MAIN_ROLE, type Member, type Role, zonesOf } from "../../plan/topology";
+import { KINE_DATABASE, KINE_IDLE_SECONDS, KINE_USER } from "../../pod/plans";
+import { readText } from "../bundle";
 import {
     askingAgent,
     type Engine,
     type JobPart,
-    KINE_DATABASE,
-    KINE_IDLE_SECONDS,
-    KINE_USER,
     type KinePart,
     type MemberPlan,
     type Port,
@@ -259,8 +258,10 @@ const kine: KinePart = {
     plainRefusal:
         "is plain Kine, which on YugabyteDB refuses some writes as duplicates: " +
         "build the image kine-yugabytedb (docs/kine.md) and name it here",
-    schema: path.join(__dirname, "kine/schema.sql"),
-    database: () => ({ own: {}, tools: TOOLS }),
+    database: () => ({
+        own: { schema: readText(path.join(__dirname, "kine/schema.sql")) },
+        tools: TOOLS,
+    }),
 };
 
 /** YugabyteDB. */

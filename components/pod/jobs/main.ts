@@ -8,15 +8,12 @@
 //   node jobs.js users           creates databases and users, and locks users that were removed
 //   node jobs.js user-passwords  gives these users their passwords
 //   node jobs.js result          fails if the update's result does not hold
-//   node jobs.js kine            creates Kine's database
+//   node jobs.js kine            creates Kine's database and its table
+//   node jobs.js kine-instance   runs Kine, until it is stopped
 //   node jobs.js kine-exporter   serves the metrics of Kine's table, until it is stopped
 //   node jobs.js probe           reads and writes in the copy of a rehearsal
 
-import { readFileSync } from "node:fs";
-import { keepSecret } from "../log";
 import type {
-    KineAccount,
-    KinePlan,
     MembershipPlan,
     RotationPlan,
     UpgradeCheckPlan,
@@ -24,7 +21,7 @@ import type {
     ResultPlan,
 } from "../plans";
 import { type Pod, runCommand } from "../pod";
-import { exportRevisions } from "./kine-exporter";
+import { kineCommands } from "./kine/commands";
 import { Passwords } from "./passwords";
 import { type ProbeTask, runProbe } from "./probe";
 import { runMembership } from "./procedure";
@@ -34,12 +31,8 @@ import { runUpgradeCheck } from "./upgrade-check";
 import { givePasswords, giveRights } from "./users";
 import type { Jobs } from "./verbs";
 
-const kinePassword = ({ paths }: Pod): string =>
-    keepSecret(readFileSync(`${paths.kinePassword}/password`, "utf8"));
-
 export function runJobs(jobs: Jobs): void {
-    const { membership, upgradeCheck, majorUpgrade, rotate, users, result, probe } = jobs;
-    const { prepareKine, kineRevisions } = jobs;
+    const { membership, upgradeCheck, majorUpgrade, rotate, users, result, kine, probe } = jobs;
     runCommand({
         ...jobs.commands,
         membership: async (pod) => {
@@ -78,19 +71,7 @@ export function runJobs(jobs: Jobs): void {
                 await compareResult(job, users(job), result!(job));
             },
         }),
-        ...(prepareKine && {
-            kine: async (pod: Pod) => {
-                const job = await startJob<KinePlan<never>>(pod);
-                await prepareKine(job, kinePassword(pod));
-                job.log(`done: database ${job.plan.database} of user ${job.plan.user}`);
-            },
-        }),
-        ...(kineRevisions && {
-            "kine-exporter": (pod: Pod) => {
-                const account = pod.readPlan() as KineAccount;
-                return exportRevisions(pod, () => kineRevisions(pod, account, kinePassword(pod)));
-            },
-        }),
+        ...(kine && kineCommands(kine)),
         ...(probe && {
             probe: (pod: Pod) => {
                 const task = pod.readPlan() as ProbeTask;

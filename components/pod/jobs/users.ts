@@ -12,7 +12,7 @@ import { ACCESS_LEVELS } from "../../specification/rights";
 import { decoded } from "../kubernetes";
 import { keepSecret, messageOf, Refused } from "../log";
 import { MANAGED } from "../notes";
-import type { Account } from "../plans";
+import { type Account, KINE_USER } from "../plans";
 import { union, without } from "../record";
 import type { Job } from "./job";
 import type { UsersJob, UsersVerbs } from "./verbs";
@@ -78,6 +78,16 @@ export async function giveRights(job: UsersJob, verbs: UsersVerbs): Promise<void
     const removed = without(accounts.managed, ...names);
 
     await accounts.lock([...removed, ...names.filter((name) => accounts.isForeign(name))]);
+    // No rotation changes its password any more.
+    if (
+        !job.plan.hasKine &&
+        (await accounts.attempt("the users cannot be listed", async () =>
+            verbs.isKines?.(KINE_USER),
+        ))
+    ) {
+        await accounts.attempt(`user ${KINE_USER} cannot be locked`, () => verbs.lock(KINE_USER));
+        removed.push(KINE_USER);
+    }
     for (const { name } of databases) await accounts.createDatabase(name, users);
     await accounts.giveRights(users);
     const remarks: string[] = [];

@@ -15,7 +15,7 @@ import type {
 import type { Pod } from "../pod";
 import type { Changes } from "../record";
 import type { Job } from "./job";
-import type { Revisions } from "./kine-exporter";
+import type { KineTable } from "./kine/table";
 import type { Passwords } from "./passwords";
 import type { ProbeVerbs } from "./probe";
 
@@ -124,6 +124,8 @@ export interface UsersVerbs {
     note(user: string, text: string): Promise<void>;
     /** Ends the user's logins. What it has created goes on working. */
     lock(user: string): Promise<void>;
+    /** Whether Kine's job has created or taken over an account of this name. */
+    isKines?(user: string): Promise<boolean>;
     /** Takes all rights away. */
     revoke(user: string): Promise<void>;
     /** Adds the rights that the user lacks. */
@@ -157,6 +159,13 @@ export interface ResultVerbs {
     logInAtPooler?(user: string, password: string, database: string): Promise<void>;
 }
 
+export interface KineVerbs {
+    /** Creates Kine's database and its user where they are missing. */
+    readonly prepare: (job: KineJob<never>, password: string) => Promise<void>;
+    /** Left out if `prepare` creates the table too. It then has no generations, and no exporter. */
+    readonly table?: (pod: Pod, account: KineAccount, password: () => string) => KineTable;
+}
+
 /** The jobs of one engine. Each gets the `own` part of its plan from the engine's definition. */
 export interface Jobs {
     readonly membership: (job: MembershipJob<never>) => MembershipVerbs;
@@ -167,14 +176,7 @@ export interface Jobs {
     readonly users?: (job: UsersJob<never>) => UsersVerbs;
     /** Required together with `users`. */
     readonly result?: (job: ResultJob<never>) => ResultVerbs;
-    /** Creates Kine's database, its user and the schema where they are missing. */
-    readonly prepareKine?: (job: KineJob<never>, password: string) => Promise<void>;
-    /** Reads from Kine's table on the primary. It logs in as Kine, because the table's owner is not trusted. */
-    readonly kineRevisions?: (
-        pod: Pod,
-        account: KineAccount,
-        password: string,
-    ) => Promise<Revisions>;
+    readonly kine?: KineVerbs;
     /** Further commands, which run in the pods of add-ons. */
     readonly commands?: Readonly<Record<string, (pod: Pod, args: string[]) => Promise<void>>>;
     /** The client of a rehearsal. */

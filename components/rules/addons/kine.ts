@@ -5,8 +5,9 @@ import { at } from "../../specification/input";
 import { KINE_IMAGE } from "../../specification/keys/kine";
 import type { Problem } from "../../specification/problems";
 import { type CompleteSpec, ENGINE_NAMES } from "../../specification/spec";
+import { KINE_DATABASE } from "../../pod/plans";
 import { engineOf } from "../../engines";
-import { type Engine, KINE_DATABASE, type KinePart } from "../../engines/engine";
+import type { Engine, KinePart } from "../../engines/engine";
 import type { AddOn } from "./addon";
 import { announced, type RulesOf } from "../rule";
 
@@ -68,6 +69,6 @@ export const kine = {
     engineProblems,
     changes,
     removal:
-        "Kine is removed with its certificates: EVERY CONTROL PLANE THAT USES IT STOPS. Its database stays. So does its " +
-        "user kine, whose password no rotation changes any more: lock that user. If Kine is added again, control planes need new certificates.",
+        "Kine is removed with its certificates: EVERY CONTROL PLANE THAT USES IT STOPS. Its database stays, and " +
+        "its user kine is locked. If Kine is added again, control planes need new certificates.",
 } satisfies AddOn & { changes: unknown };

@@ -54,6 +54,8 @@ export class EtcdClient {
         this.client = new SERVICES.KV(address, credentials, {
             "grpc.max_receive_message_length": -1,
             "grpc.enable_http_proxy": 0,
+            "grpc.max_reconnect_backoff_ms": 1000,
+
             ...(tls && { "grpc.ssl_target_name_override": tls.name }),
         });
     }
@@ -78,6 +80,11 @@ export class EtcdClient {
     public async keys(prefix: string): Promise<string[]> {
         const { kvs } = await this.ask("Range", below(prefix));
         return kvs.map(({ key }) => key.toString());
+    }
+
+    /** The newest revision. */
+    public async revision(): Promise<number> {
+        return (await this.ask("Range", { key: Buffer.from("/none") })).header.revision;
     }
 
     public async has(key: string): Promise<boolean> {
@@ -106,9 +113,11 @@ export class EtcdClient {
         stream.on("data", ({ events }: Events) =>
             events.forEach(({ kv }) => changed(kv.key.toString())),
         );
+        // A watch that has ended gets no more keys, and its test notices that.
+        stream.on("error", () => undefined);
         stream.write({ create_request: below(prefix) });
         await once(stream, "data");
-        return () => stream.on("error", () => undefined).cancel();
+        return () => stream.cancel();
     }
 
     /** The size of the datastore on its disk, in bytes. */

@@ -1,20 +1,16 @@
 // Runs the containers of a cluster's jobs and members from their plans, with the images, the mounts and the environment of their pods.
-import { readText } from "../../../components/engines/bundle.js";
+import { KINE_ACCOUNT } from "../../../components/addons/kine-pod.js";
+
 import {
     jobContainers,
     type JobName,
     memberContainers,
 } from "../../../components/engines/containers.js";
-import {
-    type ContainerPlan,
-    type JobPart,
-    KINE_DATABASE,
-    KINE_USER,
-} from "../../../components/engines/engine.js";
+import type { ContainerPlan, JobPart } from "../../../components/engines/engine.js";
 import { clusterEnvironment } from "../../../components/engines/shared.js";
 import { objectNames } from "../../../components/plan/names.js";
 import { PATHS } from "../../../components/pod/paths.js";
-import { type KinePlan, PLAN_FILE, type UpgradeCheckPlan } from "../../../components/pod/plans.js";
+import { PLAN_FILE, type UpgradeCheckPlan } from "../../../components/pod/plans.js";
 import { annotationsOf } from "../../../components/pod/record.js";
 import { recipeFor } from "../../../sandbox/images/index.js";
 import { node } from "../../../sandbox/images/node.js";
@@ -27,6 +23,8 @@ type Mounts = Readonly<Record<string, string>>;
 
 /** The time limit of a job's waits, in seconds. */
 const TIMEOUT = 30;
+
+export const KINE_PASSWORD = "of-kine-Aa1";
 
 export class Scripts {
     public readonly facts;
@@ -43,7 +41,10 @@ export class Scripts {
             ...cluster.files,
             [PATHS.certificates]: cluster.certificates,
             [PATHS.credentials]: bench.newFolder(Object.fromEntries(passwords)),
-            [PATHS.kinePassword]: bench.newFolder({ password: "of-kine-Aa1" }),
+            [PATHS.kinePassword]: bench.newFolder({
+                password: KINE_PASSWORD,
+                endpoint: engine.kine?.endpoint(this.facts, KINE_PASSWORD) ?? "",
+            }),
         };
         const { name } = this.facts.first;
         bench.api.put(`${spec.namespace}/endpointslices/${objectNames(spec).record}`, {
@@ -145,12 +146,6 @@ export class Scripts {
 
     /** The job that creates Kine's database. */
     public kineJob(): Promise<Ending> {
-        const { database, schema } = this.cluster.engine.kine!;
-        const plan: Partial<KinePlan> = {
-            database: KINE_DATABASE,
-            user: KINE_USER,
-            schema: readText(schema),
-        };
-        return this.job("kine", database(this.facts), plan);
+        return this.job("kine", this.cluster.engine.kine!.database(this.facts), KINE_ACCOUNT);
     }
 }

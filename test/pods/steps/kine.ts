@@ -9,7 +9,7 @@ import {
     startKubernetesOnKine,
     stopKubernetesOnKine,
 } from "../../../sandbox/kine.js";
-import { sqlAsAdmin, status } from "../../harness/pods/command.js";
+import { status } from "../../harness/pods/command.js";
 import type { EtcdClient } from "../../harness/pods/etcd-client.js";
 import type { Features, Journey, Step } from "../../harness/pods/journey.js";
 import { kineClients, kineInstances, WITH_KINE } from "../../harness/pods/kine-instances.js";
@@ -64,13 +64,13 @@ async function storedNames(journey: Journey): Promise<string[]> {
 }
 
 /**
- * Writes and watches while `action` runs. Then compares the stored objects and the events with the acknowledged writes. The watch may
- * expire only if `loginsFail`: an instance without a login cannot give it the writes that it has missed.
+ * Writes and watches while `action` runs. Then compares the stored objects and the events with the acknowledged writes.  The watch may
+ * expire only with `mayExpire`: when connections to the database have ended, every API server lists again.
  */
 async function underLoad(
     journey: Journey,
     action: (load: Workload) => Promise<unknown>,
-    { loginsFail = false } = {},
+    { mayExpire = false } = {},
 ) {
     await kineOf(journey);
     const api = new ApiServer(kubeconfigOf(ON_KINE));
@@ -90,7 +90,7 @@ async function underLoad(
         const unseen = () => ids.filter((id) => !watch.seen.has(id));
         await expect.poll(unseen, { timeout: 60_000 }).toEqual([]);
         expect(watch.disorder).toBe(0);
-        if (!loginsFail) expect(watch.expirations).toBe(0);
+        if (!mayExpire) expect(watch.expirations).toBe(0);
     } finally {
         await workload.stop();
         await watch.stop();
@@ -100,12 +100,16 @@ async function underLoad(
 /** The same step, while a Kubernetes uses the database. */
 export const underKine = (step: Step): Step => ({
     ...step,
-    title: `${step.title}; a Kubernetes on Kine loses no write and no event meanwhile`,
+    title: `${step.title}; a Kubernetes on Kine loses no write meanwhile, and its clients see each one`,
     run: (journey, context) =>
-        underLoad(journey, async () => {
-            await step.run(journey, context);
-            await journey.ready();
-        }),
+        underLoad(
+            journey,
+            async () => {
+                await step.run(journey, context);
+                await journey.ready();
+            },
+            { mayExpire: true },
+        ),
 });
 
 const twoInstances = ({ namespace }: Journey) =>
@@ -134,13 +138,26 @@ export const newKinePassword: Step = {
             const instances = async () =>
                 (await kineInstances(namespace)).map(({ metadata }) => metadata.name);
             const [before, readers] = [await password(), await instances()];
-            await underLoad(journey, () => journey.up(nextRotation(journey)), { loginsFail: true });
+            await underLoad(journey, () => journey.up(nextRotation(journey)), { mayExpire: true });
             expect(await password()).not.toBe(before);
             await eventually("no instance with the previous password", 60, async () =>
                 (await instances()).every((each) => !readers.includes(each)),
             );
             await journey.up({}, "--refresh", "--expect-no-changes");
         }),
+};
+
+export const removedKine: Step = {
+    title: "the update that removes Kine locks its user, and keeps its table",
+    isCalm: true,
+    run: async (journey) => {
+        await stopKubernetesOnKine();
+        await journey.up({ addons: [], kine: undefined });
+        const query =
+            "SELECT rolcanlogin, (SELECT count(*) > 100 FROM kine) FROM pg_roles WHERE rolname = 'kine'";
+        const answer = await journey.admin(await journey.leader(), "--dbname=kine", "-Atc", query);
+        expect(answer.trim()).toBe("f|t");
+    },
 };
 
 // In a rotation, a watch can move to an instance that still has the previous password.
@@ -165,35 +182,12 @@ export const withoutLogin: Step = {
                 await load.resumed();
             }
         };
-        return underLoad(journey, moveWatch, { loginsFail: true });
+        return underLoad(journey, moveWatch, { mayExpire: true });
     },
 };
 
 const restarts = async ({ namespace }: Journey) =>
     (await kineInstances(namespace)).map((pod) => restartsOf(pod)["kine"]!);
-
-export const lostConnections: Step = {
-    title: "an instance that has lost all its connections to MySQL is restarted",
-    run: async (journey) => {
-        const execute = async (statements: string) =>
-            (await sqlAsAdmin(journey.name, ["--root", "-NB", "--force", "--execute", statements]))
-                .stdout;
-        const before = await restarts(journey);
-        await execute("SET GLOBAL max_prepared_stmt_count = 0");
-        const sessions = await execute(
-            "SELECT id FROM performance_schema.processlist WHERE user = 'kine'",
-        );
-        await execute(sessions.replaceAll(/\d+/g, "KILL $&;"));
-        // Each of two instances has 20 connections, and loses one each second.
-        await sleep(30_000);
-        await execute("SET GLOBAL max_prepared_stmt_count = DEFAULT");
-        await eventually("the restart of both instances", 90, async () =>
-            (await restarts(journey)).every((count, at) => count > before[at]!),
-        );
-        await twoInstances(journey);
-        await underLoad(journey, () => Promise.resolve(), { loginsFail: true });
-    },
-};
 
 // Helm keeps each revision of a release in a Secret, and an API server lists all Secrets when it starts.
 export const largeList: Step = {

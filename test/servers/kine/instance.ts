@@ -6,17 +6,9 @@ import { EtcdClient } from "../../harness/pods/etcd-client.js";
 
 const START_SECONDS = 60;
 
-export type KineInstance = EtcdClient & {
-    readonly stop: () => Promise<void>;
-    /** Silences the instance, and leaves its connections open, as the loss of its machine does. */
-    readonly freeze: () => void;
-};
+export type KineInstance = EtcdClient & { readonly stop: () => Promise<void> };
 
-export async function startKine(
-    program: string,
-    endpoint: string,
-    variables: Readonly<Record<string, string>> = {},
-): Promise<KineInstance> {
+export async function startKine(program: string, endpoint: string): Promise<KineInstance> {
     const address = `127.0.0.1:${await freePort()}`;
     const options = [
         `--listen-address=${address}`,
@@ -25,7 +17,7 @@ export async function startKine(
         "--compact-min-retain=0",
     ];
     const kine = execa(program, options, {
-        env: { ...variables, KINE_ENDPOINT: endpoint },
+        env: { KINE_ENDPOINT: endpoint },
         all: true,
     });
     const client = new EtcdClient(address);
@@ -40,5 +32,5 @@ export async function startKine(
         await stop();
         throw error;
     }
-    return Object.assign(client, { stop, freeze: () => void kine.kill("SIGSTOP") });
+    return Object.assign(client, { stop });
 }

@@ -1,57 +1,30 @@
 // Kine's table and the parameters that the add-on gives Kine, on servers whose settings an operator has chosen for applications.
-import { readFileSync } from "node:fs";
-import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { mysql } from "../../../components/engines/mysql/mysql.js";
-import { postgresql } from "../../../components/engines/postgresql/postgresql.js";
-import { revisionsQuery } from "../../../components/pod/jobs/kine-exporter.js";
-import { binary, ensureTools } from "../../../sandbox/tools.js";
-import { Bench } from "../../harness/servers/pods.js";
-import { Server } from "../../harness/servers/servers.js";
-import { given } from "../../unit/given.js";
-import { type KineInstance, startKine } from "./instance.js";
-
-const bench = new Bench();
-beforeAll(() => ensureTools(["kine"], (line) => console.log(line)));
-afterAll(() => bench.close());
+import { beforeAll, describe, expect, test } from "vitest";
+import { soon } from "../../harness/servers/waiting.js";
+import { KineScene, type Supervised } from "./scene.js";
 
 describe.each([
     {
         name: "mysql" as const,
-        engine: mysql,
         // With the first one, Kine's inserts would never be committed, and its lists would be cut off.
         settings: [
             "--init-connect=SET autocommit=0, completion_type=1, sql_select_limit=2, max_join_size=100, sql_safe_updates=1",
             "--innodb-lock-wait-timeout=1",
         ],
-        account:
-            "CREATE DATABASE kine; CREATE USER kine IDENTIFIED BY 'secret'; GRANT ALL ON kine.* TO kine",
-        asKine: "",
-        parameters: "",
-        sleep: "DO SLEEP(4)",
+        sleep: "DO SLEEP(2)",
+        sleepers:
+            "SELECT COUNT(*) FROM performance_schema.threads WHERE processlist_state = 'User sleep'",
     },
     {
         name: "postgresql" as const,
-        engine: postgresql,
         settings: ["--lock_timeout=1s"],
-        account: "CREATE ROLE kine LOGIN PASSWORD 'secret'; CREATE DATABASE kine OWNER kine",
-        asKine: "SET ROLE kine;",
-        parameters: "&sslmode=require",
-        sleep: "SELECT pg_sleep(4)",
+        sleep: "SELECT pg_sleep(2)",
+        sleepers: "SELECT count(*) FROM pg_stat_activity WHERE wait_event = 'PgSleep'",
     },
-])("on $name", ({ name, engine, settings, account, asKine, parameters, sleep }) => {
-    let server: Server;
-    let kine: KineInstance;
-
-    beforeAll(async () => {
-        const { schema, endpoint, options } = engine.kine!;
-        const { spec, facts } = given(engine);
-        server = await Server.old(bench, name, ...settings);
-        await server.run(account);
-        await server.run(asKine + readFileSync(schema, "utf8"), "kine");
-        const url = endpoint({ ...facts(spec()), service: () => server.address }, "secret");
-        kine = await startKine(binary("kine"), url + parameters, options);
-        return kine.stop;
-    });
+])("on $name", ({ name, settings, sleep, sleepers }) => {
+    const scene = new KineScene(name, ...settings);
+    let kine: Supervised;
+    beforeAll(async () => void (kine = await scene.instance()));
 
     test("names that differ only in case, in a space or in an accent are different objects", async () => {
         const keys = ["tea", "Tea", "tea ", "téa", "茶"].map((each) => `/roles/${each}`);
@@ -60,32 +33,53 @@ describe.each([
         expect((await kine.keys("/roles/")).sort()).toEqual(keys.sort());
     });
 
-    test("concurrent writers are never refused, and the exporter's query follows the compaction", async () => {
-        const writers = Array.from({ length: 16 }, async (_, writer) => {
-            for (let count = 0; count < 20; count++)
-                expect((await kine.put(`/small/${writer}-${count}`, 0)).succeeded).toBe(true);
-        });
-        await Promise.all(writers);
-        const { revision } = (await kine.put("/small/last", 0)).header;
-        const revisions = async () =>
-            (await server.run(revisionsQuery("kine"), "kine")).split(/[|\t]/).map(Number);
-        expect(await revisions()).toEqual([revision, 0]);
-        await kine.compact(revision - 1);
-        expect(await kine.isCompacted(revision - 2)).toBe(true);
-        expect(await revisions()).toEqual([revision, revision - 1]);
+    test.runIf(name === "mysql")("a key that is too long is refused, and not cut off", async () => {
+        const keyOf = (bytes: number) => "/long/".padEnd(bytes, "x");
+        for (const bytes of [1025, 3000]) await expect(kine.put(keyOf(bytes), 0)).rejects.toThrow();
+        expect((await kine.put(keyOf(1024), 0)).succeeded).toBe(true);
+        expect(await kine.keys("/long/")).toEqual([keyOf(1024)]);
     });
 
-    test("a watch gets a write that commits late, whatever the server's limit for locks is", async () => {
+    test("concurrent writers of two instances are never refused, and a watch gets each write once", async () => {
+        const instances = [kine, await scene.instance()];
         const seen: string[] = [];
-        const endWatch = await kine.watch("/late/", (key) => seen.push(key));
-        // As the leases of a control plane do.
-        const later = setInterval(() => void kine.put(`/leases/${Date.now()}`, 0), 200);
-        const insert = `INSERT INTO kine (name, created, deleted, create_revision, prev_revision, lease, value)
-            VALUES ('/late/row', 1, 0, 0, 0, 0, 'value')`;
-        await server
-            .run(`BEGIN; ${insert}; ${sleep}; COMMIT`, "kine")
-            .finally(() => clearInterval(later));
-        await expect.poll(() => seen, { timeout: 10_000 }).toEqual(["/late/row"]);
+        const endWatch = await kine.watch("/small/", (key) => seen.push(key));
+        const keys = Array.from({ length: 16 }, (_, writer) =>
+            Array.from({ length: 20 }, (_, count) => `/small/${writer}-${count}`),
+        );
+        const writers = keys.map(async (own, writer) => {
+            for (const key of own)
+                expect((await instances[writer % 2]!.put(key, 0)).succeeded).toBe(true);
+        });
+        await Promise.all(writers);
+        await soon(() => seen.toSorted()).toEqual(keys.flat().sort());
         endWatch();
+    });
+
+    // An API server watches from the revision of its list, so it would never get the slower write.
+    test("no list has a write and lacks an earlier one, whatever the server's limit for locks is", async () => {
+        const slow = scene.run(`BEGIN;
+            INSERT INTO kine (name, created, deleted, create_revision, prev_revision, lease, value) VALUES ('/order/slow', 1, 0, 0, 0, 0, 'value');
+            ${sleep}; COMMIT`);
+        await soon(() => scene.run(sleepers)).toBe("1");
+        await kine.put("/order/fast", 0);
+        expect(await kine.keys("/order/")).toEqual(["/order/fast", "/order/slow"]);
+        await slow;
+    });
+
+    test("the exporter follows the compaction", async () => {
+        const { revision } = (await kine.put("/last", 0)).header;
+        await kine.compact(revision - 1);
+        expect(await kine.isCompacted(revision - 2)).toBe(true);
+        const metrics = await scene.metrics();
+        expect(metrics).toContain(`\nquorum_kine_revision ${revision}\n`);
+        expect(metrics).toContain(`\nquorum_kine_compacted_revision ${revision - 1}\n`);
+    });
+
+    test("the job refuses a table that is not Kine's, and leaves it", async () => {
+        await scene.run("ALTER TABLE kine ADD COLUMN price INT");
+        expect((await scene.scripts.kineJob()).output).toContain(
+            "REFUSED: the table kine has the columns id, name, created, deleted, create_revision, prev_revision, lease, value, old_value, price, and Kine needs",
+        );
     });
 });

@@ -2,33 +2,16 @@
 import { connect } from "node:net";
 import { expect, test } from "vitest";
 import { mysql } from "../../../components/engines/mysql/mysql.js";
-import { createApplication } from "../../../components/engines/mysql/pod/jobs/application.js";
 import { objectNames } from "../../../components/plan/names.js";
-import type { Pod } from "../../../components/pod/pod.js";
 import { isAllowed, logIn, runAs } from "../../harness/pods/logins.js";
 import { succeeded } from "../../harness/servers/container.js";
-import type { LocalCluster } from "../../harness/servers/pods.js";
-import { Server } from "../../harness/servers/servers.js";
+import { mysqlWithAccounts } from "../../harness/servers/with-accounts.js";
 import { BY_HAND, type Dialect, testUsers, USERS } from "../users.js";
-
-async function start(cluster: LocalCluster): Promise<Server> {
-    const by = (account: string) => `IDENTIFIED BY '${cluster.password(account)}'`;
-    const statements = [
-        `CREATE USER quorum ${by("admin")}, replication ${by("replication")}, clone ${by("clone")}`,
-        "GRANT ALL ON *.* TO quorum WITH GRANT OPTION",
-        `ALTER USER root@localhost ${by("root")}`,
-    ];
-    const note = (statement: string) => (statements.push(statement), Promise.resolve([]));
-    const pod = { cluster: cluster.spec, password: () => cluster.password("app") };
-    await createApplication(note, pod as unknown as Pod, cluster.record);
-    const options = ["--plugin-load-add=mysql_clone.so", "--log-bin-trust-function-creators"];
-    return Server.empty(cluster, statements.join(";"), ...options);
-}
 
 const MYSQL: Dialect = {
     engine: mysql,
     port: 3306,
-    start,
+    start: mysqlWithAccounts,
     create: (table) => [
         `CREATE TABLE ${table} (id SERIAL PRIMARY KEY, word TEXT)`,
         `INSERT INTO ${table} (word) VALUES ('first row')`,

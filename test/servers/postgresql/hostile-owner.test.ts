@@ -257,7 +257,7 @@ test.each([
 
 test("the owner reads neither Kine's table nor a password, and cannot act as another account", async () => {
     expect((await scripts.kineJob()).exitCode).toBe(0);
-    expect(await server.run("SELECT count(*) FROM public.kine", "kine")).toBe("0");
+    expect(await server.run("SELECT count(*) FROM public.kine", "kine")).toBe("1");
     for (const statement of [
         "TABLE kine",
         "CREATE TABLE public.own ()",

@@ -1,47 +1,23 @@
 // PostgreSQL's users and extensions: ../users.ts, and the ways in which a user could block the jobs or use their rights. Logical slots need
 // the agents, so test/pods/steps/pooler.ts has them.
-import { writeFileSync } from "node:fs";
 import { expect, onTestFinished, test } from "vitest";
 
-import { accountsCreation } from "../../../components/engines/postgresql/pod/accounts.js";
 import { usersVerbs } from "../../../components/engines/postgresql/pod/jobs/users/verbs.js";
 import { NETWORK } from "../../../components/engines/postgresql/pod/network.js";
 import { openSession } from "../../../components/engines/postgresql/pod/session.js";
 import { postgresql } from "../../../components/engines/postgresql/postgresql.js";
 import { objectNames } from "../../../components/plan/names.js";
 import { annotationsOf } from "../../../components/pod/record.js";
-import { PATHS } from "../../../components/pod/paths.js";
 import { isAllowed, logIn, runAs } from "../../harness/pods/logins.js";
 import { succeeded } from "../../harness/servers/container.js";
-import type { LocalCluster } from "../../harness/servers/pods.js";
-import { Server } from "../../harness/servers/servers.js";
+import { postgresqlWithAccounts } from "../../harness/servers/with-accounts.js";
 import { Scene as PodScene } from "../../unit/pod/scene.js";
 import { BY_HAND, type Dialect, testUsers, USERS } from "../users.js";
-
-/** Over the network, the server has a member's rules for logins. */
-function start(cluster: LocalCluster): Promise<Server> {
-    const rules = postgresql.configuration(cluster.facts)["pg_hba.conf"]!;
-    writeFileSync(`${cluster.disk}/hba.conf`, `local all all trust\n${rules}`);
-    const accounts = [
-        // A member creates these before it gets any settings, so its statistics do not have them.
-        "SET pg_stat_statements.track_utility = off",
-
-        ...accountsCreation((account) => cluster.password(account)),
-        "SET ROLE quorum; SET createrole_self_grant = 'set, inherit'",
-        `CREATE ROLE app LOGIN PASSWORD '${cluster.password("app")}'; CREATE DATABASE app OWNER app`,
-    ];
-    return Server.empty(
-        cluster,
-        accounts.join(";"),
-        ...["--hba_file=/quorum/data/hba.conf", `--ssl_ca_file=${PATHS.certificates}/ca.crt`],
-        ...["--shared_preload_libraries=pg_stat_statements", "--max_prepared_transactions=2"],
-    );
-}
 
 const POSTGRESQL: Dialect = {
     engine: postgresql,
     port: 5432,
-    start,
+    start: postgresqlWithAccounts,
     create: (table) => [
         `CREATE TABLE ${table} (id serial PRIMARY KEY, word text)`,
         `INSERT INTO ${table} (word) VALUES ('first row')`,

@@ -99,7 +99,7 @@ function run(
     }));
     const data = encoded(Object.fromEntries(users.map(({ name }) => [name, password])));
     scene.api.put("secrets", "orders-users", { data });
-    const plan: UsersPlan = { timeout: 300, own: {}, users, databases: [] };
+    const plan: UsersPlan = { timeout: 300, own: {}, users, databases: [], hasKine: false };
     const passwords = async () => users.length > 0 && givePasswords(scene.job(plan), server.verbs);
     const rights = isRotation ? Promise.resolve() : giveRights(scene.job(plan), server.verbs);
     return scene.ending(rights.then(passwords));
@@ -211,7 +211,13 @@ test("a job for many users waits for a new primary also after its first time lim
         access: {},
         rights: [],
     }));
-    const job = scene.job<UsersPlan>({ timeout: 300, own: {}, users, databases: [] });
+    const job = scene.job<UsersPlan>({
+        timeout: 300,
+        own: {},
+        users,
+        databases: [],
+        hasKine: false,
+    });
     const verbs: UsersVerbs = {
         ...new Server().verbs,
         grant: () => scene.clock.sleep(10),

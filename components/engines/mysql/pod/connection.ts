@@ -15,6 +15,8 @@ export interface Session {
 export interface Login {
     readonly user: string;
     readonly password: string;
+    /** The session's default database. */
+    readonly database?: string;
 }
 
 /** `authority` is the certificate of the members' CA. With `address`, the host's name is only verified, and not looked up. */

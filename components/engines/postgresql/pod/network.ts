@@ -15,7 +15,7 @@ export interface Network {
 }
 
 export const NETWORK: Network = {
-    open: (login) => whileCrowded(() => openSession(login), login.seconds),
+    open: (login) => whileCrowded(() => openSession(login), login.seconds || Infinity),
     addressesOf: async (host) =>
         (await within(LOOKUP_SECONDS, lookup(host, { all: true }))).map(({ address }) => address),
 };

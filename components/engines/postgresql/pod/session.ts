@@ -16,7 +16,7 @@ interface Target {
     readonly port?: number;
     readonly database: string;
     readonly user: string;
-    /** The time limit of each statement. */
+    /** The time limit of each statement; 0 for none. */
     readonly seconds: number;
 }
 
@@ -60,7 +60,7 @@ export async function openSession(login: Login): Promise<Session> {
     const client = newClient({
         ...{ host, port, database, user, ...transportOf(login) },
         password: () => (login.to === "socket" ? "" : login.password),
-        connectionTimeoutMillis: Math.min(seconds, CONNECT_SECONDS) * 1000,
+        connectionTimeoutMillis: Math.min(seconds || Infinity, CONNECT_SECONDS) * 1000,
         query_timeout: seconds * 1000,
     });
     // The driver only prefers SCRAM with channel binding, and accepts whatever the server asks for. These listeners require it, like

@@ -5,7 +5,7 @@ WORKDIR /kine
 COPY go.mod go.sum main.go schema.sql ./
 RUN CGO_ENABLED=0 go build -trimpath -ldflags="-s -w" -o /bin/kine
 
-# The liveness probe needs a shell, wget and grep. Kine's own image has the same base.
+# An instance copies the program out of this image with cp. Kine's own image has the same base.
 FROM alpine:3.24
 COPY --from=build /bin/kine /bin/kine
 USER 65534:65534

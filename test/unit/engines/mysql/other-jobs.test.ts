@@ -256,7 +256,6 @@ describe("Kine's job", () => {
             timeout: 20,
             database: "ki_ne",
             user: "kine",
-            schema: "CREATE TABLE kine",
             own: {},
         });
         return scene.ending(prepareKine(job, scene.servers, PASSWORD));
@@ -279,8 +278,6 @@ describe("Kine's job", () => {
             expect.stringMatching(
                 /^REPLACE INTO quorum.users VALUES \('password of kine', '.+'\)$/,
             ),
-            "USE `ki_ne`",
-            "CREATE TABLE kine",
         ]);
     });
 

@@ -160,7 +160,6 @@ describe("Kine's job", () => {
             timeout: 10,
             database: "ki_ne",
             user: "kine",
-            schema: "CREATE TABLE kine ()",
             own: {},
         });
         const ending = await cluster.scene.ending(
@@ -174,12 +173,11 @@ describe("Kine's job", () => {
     }
     const PASSWORD = `quorum: ALTER ROLE "kine" LOGIN PASSWORD 'SCRAM-SHA-256`;
 
-    test("creates the user, the database and, as that user, the schema", async () => {
+    test("creates the user and the database", async () => {
         expect((await prepare(() => [])).changes).toEqual([
             'quorum: CREATE ROLE "kine"',
             PASSWORD,
             'quorum: CREATE DATABASE "ki_ne" OWNER "kine" TEMPLATE template0 ALLOW_CONNECTIONS false',
-            "kine: CREATE TABLE kine ()",
         ]);
     });
 
@@ -187,7 +185,7 @@ describe("Kine's job", () => {
         const found = await prepare(({ text }) =>
             text.includes("pg_auth_members") ? [] : [{ owner: "kine" }],
         );
-        expect(found.changes).toEqual([PASSWORD, "kine: CREATE TABLE kine ()"]);
+        expect(found.changes).toEqual([PASSWORD]);
     });
 
     test("refuses a user as which another role can act, and keeps the password of running instances", async () => {

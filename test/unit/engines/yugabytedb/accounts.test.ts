@@ -12,8 +12,7 @@ const KINE = {
     timeout: 10,
     database: "ki_ne",
     user: "kine",
-    schema: "CREATE TABLE kine ()",
-    own: {},
+    own: { schema: "CREATE TABLE kine ()" },
 };
 const PASSWORD = "secret-of-the-user-kine";
 
@@ -103,7 +102,7 @@ test("Kine's database is created, and its own user makes the schema", async () =
         `${UNLOGGED} ALTER ROLE kine LOGIN PASSWORD '${PASSWORD}'`,
         "CREATE DATABASE ki_ne OWNER kine",
         "ALTER DATABASE ki_ne SET default_transaction_isolation = 'read committed'",
-        KINE.schema,
+        KINE.own.schema,
     ]);
     expect([sql.at(-1)!.password, ...sql.at(-1)!.command.slice(-2)]).toEqual([
         PASSWORD,

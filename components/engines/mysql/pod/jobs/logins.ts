@@ -8,6 +8,9 @@ import { type Servers, WRITE_SERVICE } from "../servers";
 /** Not the account's own comment: every user can change that, together with its password [measured: MySQL 9.7.4]. */
 export const NOTES = `CREATE TABLE IF NOT EXISTS quorum.users (name VARCHAR(32) PRIMARY KEY, note TEXT NOT NULL) COLLATE utf8mb4_bin`;
 
+/** The name of the note in which Kine's job says for which cluster it has set the password. */
+export const passwordNote = (user: string): string => `password of ${user}`;
+
 export const accountOf = (user: string): string => `${quoteString(user)}@'%'`;
 
 const hasPassword = (servers: Servers, user: string, password: string): Promise<boolean> =>

@@ -3,7 +3,8 @@
 import { runJobs } from "../../../../pod/jobs/main";
 import { NETWORK } from "../connection";
 import { Servers } from "../servers";
-import { kineRevisions, prepareKine } from "./kine";
+import { prepareKine } from "./kine";
+import { kineTable } from "./kine-table";
 import { membershipVerbs } from "./membership";
 import { probeVerbs } from "./probe";
 import { resultVerbs } from "./result";
@@ -17,7 +18,9 @@ runJobs({
     rotate: (job, passwords) => rotate(job, new Servers(job.pod, NETWORK), passwords),
     users: (job) => usersVerbs(new Servers(job.pod, NETWORK)),
     result: (job) => resultVerbs(job, new Servers(job.pod, NETWORK)),
-    prepareKine: (job, password) => prepareKine(job, new Servers(job.pod, NETWORK), password),
-    kineRevisions: (pod, ...login) => kineRevisions(new Servers(pod, NETWORK), ...login),
+    kine: {
+        prepare: (job, password) => prepareKine(job, new Servers(job.pod, NETWORK), password),
+        table: (...given) => kineTable(...given, NETWORK),
+    },
     probe: probeVerbs,
 });

@@ -11,7 +11,7 @@ import { exactly } from "../accounts";
 import { errorNumber, quoteString, type Sql } from "../sql";
 import { type Servers, WRITE_SERVICE } from "../servers";
 import { disconnect, idsOf, type Process } from "../sessions";
-import { accountOf, isAccount, NOTES, setPassword } from "./logins";
+import { accountOf, isAccount, NOTES, passwordNote, setPassword } from "./logins";
 
 /** `read` lacks EXECUTE, because a routine can write with its definer's privileges. */
 const PRIVILEGES: Readonly<Record<AccessLevel, string>> = {
@@ -105,6 +105,12 @@ export function usersVerbs(servers: Servers): UsersVerbs {
             ),
         // The account keeps its privileges, because its views, triggers and routines run with them.
         lock: (user) => run(`ALTER USER IF EXISTS ${accountOf(user)} ACCOUNT LOCK`),
+        isKines: (user) =>
+            isAccount(
+                servers,
+                user,
+                `EXISTS (SELECT 1 FROM quorum.users WHERE name = ${quoteString(passwordNote(user))})`,
+            ),
         revoke: (user) =>
             servers.change(WRITE_SERVICE, async (sql) => {
                 const roles = await sql<{ name: string; host: string }>(

@@ -1,12 +1,10 @@
-// Kine's database, through the write Service: creates it with its user and the schema where they are missing, and reads its revisions.
+// Kine's database, through the write Service: creates it and its user where they are missing.
 
-import { type Revisions, revisionsQuery, SCRAPE_SECONDS } from "../../../../pod/jobs/kine-exporter";
 import type { KineJob } from "../../../../pod/jobs/verbs";
 import { Refused } from "../../../../pod/log";
-import type { KineAccount } from "../../../../pod/plans";
-import type { Pod } from "../../../../pod/pod";
+
 import { ADMIN, HIDE_STATEMENTS, verifierOf } from "../accounts";
-import { adminLogin, verifiedLogin } from "../members";
+import { adminLogin } from "../members";
 import { type Network, runEach, withSession } from "../network";
 import type { Session } from "../session";
 import { quoteName } from "../sql";
@@ -19,7 +17,7 @@ const MEMBERS = `SELECT DISTINCT rolname AS name FROM pg_auth_members JOIN pg_ro
     WHERE roleid = to_regrole($1) AND NOT rolsuper AND rolname <> '${ADMIN}' ORDER BY 1`;
 
 export async function prepareKine(job: KineJob, password: string, network: Network) {
-    const { pod, plan } = job;
+    const { pod } = job;
     const host = pod.serviceHost();
     const asAdmin = <T>(work: (session: Session) => Promise<T>) =>
         withSession(network, adminLogin(pod, host), work);
@@ -30,16 +28,6 @@ export async function prepareKine(job: KineJob, password: string, network: Netwo
         ),
     );
     await asAdmin((session) => createDatabase(job, session, password));
-    await job.step("make the schema");
-    const owner = verifiedLogin(pod, { host, database: plan.database, user: plan.user, password });
-    await withSession(network, owner, (session) =>
-        runEach(session, [
-            // Kine's statements must see what others committed between them, whatever isolation an operator sets for other databases.
-            `ALTER DATABASE ${quoteName(plan.database)} SET default_transaction_isolation = 'read committed'`,
-            "SET search_path = public",
-            plan.schema,
-        ]),
-    );
 }
 
 /** Every refusal comes before the new password: running instances have the previous one, and are replaced only after this job. */
@@ -74,20 +62,9 @@ async function createDatabase(job: KineJob, session: Session, password: string):
         await job.step(`make database ${database}`);
         await createClosed(session, database, user);
     }
-    await session.rows(opening(database));
-}
-
-export async function kineRevisions(
-    pod: Pod,
-    account: KineAccount,
-    password: string,
-    network: Network,
-) {
-    const login = verifiedLogin(pod, { ...account, host: pod.serviceHost(), password });
-    const [revisions] = await withSession(
-        network,
-        { ...login, seconds: SCRAPE_SECONDS },
-        (session) => session.rows<Revisions>(revisionsQuery("public.kine")),
-    );
-    return revisions!;
+    await runEach(session, [
+        opening(database),
+        // Kine's statements must see what others committed between them, whatever isolation an operator sets for other databases.
+        `ALTER DATABASE ${quoteName(database)} SET default_transaction_isolation = 'read committed'`,
+    ]);
 }

@@ -5,7 +5,8 @@
 
 import { runJobs } from "../../../../pod/jobs/main";
 import { NETWORK } from "../network";
-import { kineRevisions, prepareKine } from "./kine";
+import { prepareKine } from "./kine";
+import { kineTable } from "./kine-table";
 import { majorUpgradeVerbs } from "./major-upgrade";
 import { membershipVerbs } from "./membership";
 import { followPasswords, writePoolerUsers } from "./pooler-users";
@@ -22,8 +23,10 @@ runJobs({
     rotate: (job, passwords) => rotate(job, passwords, NETWORK),
     users: (job) => usersVerbs(job, NETWORK),
     result: (job) => resultVerbs(job, NETWORK),
-    prepareKine: (job, password) => prepareKine(job, password, NETWORK),
-    kineRevisions: (pod, ...login) => kineRevisions(pod, ...login, NETWORK),
+    kine: {
+        prepare: (job, password) => prepareKine(job, password, NETWORK),
+        table: (...given) => kineTable(...given, NETWORK),
+    },
     probe: probeVerbs,
     commands: {
         "pooler-users": (pod, [file = ""]) => writePoolerUsers(pod, file),

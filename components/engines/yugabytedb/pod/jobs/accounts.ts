@@ -41,8 +41,11 @@ export async function createAccounts(job: Job): Promise<void> {
     await createDatabase(job, database, database);
 }
 
-export async function prepareKine(job: KineJob, password: string): Promise<void> {
-    const { database, user, schema } = job.plan;
+export async function prepareKine(
+    job: KineJob<{ readonly schema: string }>,
+    password: string,
+): Promise<void> {
+    const { database, user, own } = job.plan;
     await job.await("SQL is not answered", () => answers(job));
     await createUser(job, user, password);
     // In the data of an earlier stack, the user has the password of that stack.
@@ -54,7 +57,7 @@ export async function prepareKine(job: KineJob, password: string): Promise<void>
         `ALTER DATABASE ${database} SET default_transaction_isolation = 'read committed'`,
     );
     await job.step("make the schema");
-    await sql(job, schema, { user, password, database });
+    await sql(job, own.schema, { user, password, database });
 }
 
 async function createUser(job: Job, user: string, password: string): Promise<void> {

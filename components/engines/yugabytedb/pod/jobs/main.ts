@@ -9,5 +9,5 @@ import { upgradeCheckVerbs } from "./upgrade-check";
 runJobs({
     membership: (job) => membershipVerbs(job, NETWORK),
     upgradeCheck: (job) => upgradeCheckVerbs(job, NETWORK),
-    prepareKine,
+    kine: { prepare: prepareKine },
 });

@@ -4,7 +4,7 @@ import { endAll } from "../../../../../pod/jobs/ending";
 import type { UsersJob, UsersVerbs } from "../../../../../pod/jobs/verbs";
 import { onCode } from "../../../../../pod/log";
 import { sleep } from "../../../../../pod/wait";
-import { HIDE_ALL_STATEMENTS, verifierOf } from "../../accounts";
+import { ADMIN, HIDE_ALL_STATEMENTS, verifierOf } from "../../accounts";
 import { Members, superuserLogin, verifiedLogin } from "../../members";
 import { type Network, withSession } from "../../network";
 import type { UsersPart } from "../../plans";
@@ -58,6 +58,9 @@ const endSessions = (session: Session, user: string): Promise<void> =>
 /** Has a row if the user is a member of all these roles, and has the attribute REPLICATION if it needs that. */
 const HOLDS = `SELECT 1 FROM pg_roles r WHERE rolname = $1 AND (rolreplication OR NOT $3)
     AND $2::name[] <@ ARRAY(SELECT pg_get_userbyid(roleid) FROM pg_auth_members WHERE member = r.oid)`;
+
+/** Kine's job makes Quorum's own role a member of Kine's (../kine.ts). */
+const IS_KINES = `SELECT 1 FROM pg_auth_members WHERE roleid = to_regrole($1) AND member = '${ADMIN}'::regrole AND inherit_option`;
 
 const MAY_LOG_IN = `SELECT 1 FROM pg_roles WHERE rolname = $1 AND rolcanlogin AND rolconnlimit <> 0 AND coalesce(rolvaliduntil, 'infinity') > now()`;
 
@@ -119,6 +122,8 @@ export function usersVerbs(job: UsersJob<UsersPart>, network: Network): UsersVer
                 );
             }),
         lock: (user) => change([`ALTER ROLE ${quoteName(user)} NOLOGIN PASSWORD NULL`]),
+        isKines: async (user) =>
+            (await inSession((session) => session.rows(IS_KINES, user))).length > 0,
         revoke: async (user) => {
             await change(await inSession((session) => serverRevocations(session, user)));
             // An owner's session could grant the privileges again.
