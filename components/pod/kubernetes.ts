@@ -33,7 +33,10 @@ interface Parts {
                 readonly ports?: readonly { readonly name?: string }[];
             }[];
         };
-        readonly status?: { readonly podIP?: string };
+        readonly status?: {
+            readonly podIP?: string;
+            readonly conditions?: readonly { readonly type: string; readonly status: string }[];
+        };
     };
     readonly persistentvolumeclaims: {
         readonly spec: { readonly resources: { readonly requests: { readonly storage: string } } };

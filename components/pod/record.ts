@@ -201,7 +201,7 @@ const OF_ENGINES = {
     isArchived: flag("archived"),
     /** PostgreSQL: the slots of quorum:logicalDecoding that were created. */
     slots: list("slots"),
-    /** PostgreSQL: members that are about to leave, and must confirm no more writes. */
+    /** Members that are about to leave. On PostgreSQL they must confirm no more writes, and on leaderless engines they get no new clients. */
     draining: list("draining"),
     /** PostgreSQL: the major version of the data. */
     major: text("major"),

@@ -53,6 +53,11 @@ export const entered =
         found: { ...found, [member]: undefined },
     });
 
+/** Members that were about to leave, and are planned again, get clients again. */
+export const keepsClients =
+    (members: readonly string[]): Change =>
+    ({ draining }) => ({ draining: without(draining, ...members) });
+
 /** The member leaves: from its next start on it stays closed, whatever is on its disk. */
 export const leaves =
     (member: string): Change =>

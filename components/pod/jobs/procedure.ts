@@ -10,11 +10,23 @@ import { Refused } from "../log";
 import { isFormed, RECORD_FORMATS, union, without } from "../record";
 import { announce, resume, settle } from "./epochs";
 import { allowance, givenUpBy, isAllowed, isMajority, unlessRefused } from "./job";
-import { claimed, comesBack, entered, formed, leaves, planned, retired, stays } from "./members";
+import {
+    claimed,
+    comesBack,
+    entered,
+    formed,
+    keepsClients,
+    leaves,
+    planned,
+    retired,
+    stays,
+} from "./members";
 import type { MembershipJob, MembershipVerbs } from "./verbs";
 
 /** The time limit for deleting a claim, in seconds. */
 const CLAIM_SECONDS = 60;
+/** How long a leaving member may stay ready, in seconds. */
+const UNREADY_SECONDS = 45;
 
 export async function runMembership(job: MembershipJob, verbs: MembershipVerbs): Promise<void> {
     const { givenUp } = job.plan;
@@ -34,6 +46,7 @@ async function reachPlan(job: MembershipJob, verbs: MembershipVerbs): Promise<vo
     await checkLeavers(job);
     await announce(job);
     await job.changeRecord(planned(job.plan.planned));
+    if (verbs.servesWhileLeaving) await job.changeRecord(keepsClients(job.plan.members));
     // After an interrupted `pulumi destroy` the database is closed for writes. Members open it when the record no longer says so.
     await job.changeRecord({ closing: "", format: `${RECORD_FORMATS.current}` });
     await form(job, verbs);
@@ -113,9 +126,7 @@ async function releaseForming(job: MembershipJob): Promise<void> {
             const { forming } = record;
             if (forming === "" || record.clusterId !== "" || record.planned.includes(forming))
                 return;
-            // The job may delete pods, but not read them. A dry run of the deletion returns the pod.
-            const kubernetes = job.pod.kubernetesOf(forming);
-            const pod = await kubernetes.delete("pods", podOf(forming), { isDryRun: true });
+            const pod = await readPod(job, forming);
             // If this write fails, the pod is looked at again: it may have got a node by then.
             if (pod && !pod.spec.nodeName) await job.pod.records.write(record, { forming: "" });
         },
@@ -226,9 +237,25 @@ async function leave(job: MembershipJob, verbs: MembershipVerbs): Promise<void> 
     if (leaving.length === 0) return;
     await job.step(`retire ${leaving.join(" ")}`);
     await verbs.mayLeave?.(leaving);
+    if (verbs.servesWhileLeaving) await turnClientsAway(job, leaving);
     await verbs.moveAway?.(leaving);
     for (const member of leaving) await retire(job, verbs, member);
 }
+
+/** Resolves when no Service leads to these members. A member whose agent is away leaves all the same. */
+async function turnClientsAway(job: MembershipJob, members: readonly string[]): Promise<void> {
+    await job.changeRecord(({ draining }) => ({ draining: union(draining, members) }));
+    for (const member of members) {
+        await job.waitUpTo(UNREADY_SECONDS, `${member} still gets new clients`, async () => {
+            const conditions = (await readPod(job, member))?.status?.conditions ?? [];
+            return !conditions.some(({ type, status }) => type === "Ready" && status === "True");
+        });
+    }
+}
+
+/** The job may delete pods, but not read them. A dry run of the deletion returns the pod. */
+const readPod = ({ pod }: MembershipJob, member: string) =>
+    pod.kubernetesOf(member).delete("pods", podOf(member), { isDryRun: true });
 
 async function retire(job: MembershipJob, verbs: MembershipVerbs, member: string): Promise<void> {
     await job.changeRecord(leaves(member));

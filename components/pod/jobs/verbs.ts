@@ -47,6 +47,8 @@ export interface MembershipVerbs {
      * no, because {@link moveAway} has taken it out of the database by then.
      */
     readonly leavesWithData?: boolean;
+    /** Whether a member accepts clients during {@link moveAway}. It is then taken out of the Services first (agent/draining.ts). Default: no. */
+    readonly servesWhileLeaving?: boolean;
     /** Runs first. */
     prepare?(): Promise<void>;
     /** Finds a cluster that exists, although the record has none. */

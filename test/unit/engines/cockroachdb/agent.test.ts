@@ -69,6 +69,15 @@ function given(record: RecordValues = FORMED, deadSeconds = 300) {
     return { scene, nodes, member, verbs, store, commands, restartAgent, unreadyAfter };
 }
 
+test("a member that is about to leave is not ready, and still counts", async () => {
+    const { scene, verbs, unreadyAfter } = given();
+    await verbs.observe();
+    scene.api.setRecord({ draining: [A] });
+    await unreadyAfter(3);
+    expect(await unreadyAfter(2)).toBe("it is leaving the cluster");
+    expect((await verbs.observe()).counts).toBe(true);
+});
+
 describe("a member is started", () => {
     test("before the cluster is formed, with private copies of the certificates", async () => {
         const { verbs, store, commands } = given({});

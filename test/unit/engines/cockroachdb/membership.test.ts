@@ -256,6 +256,24 @@ describe("members that leave", () => {
         expect(cluster.record).toMatchObject({ ...FORMED, retired: [D, E], leaving: [] });
     });
 
+    test("get no new clients before their decommissioning begins, and get them again if they stay", async () => {
+        const cluster = withFive();
+        const { api, clock } = cluster.scene;
+        const ready = (status: string) =>
+            api.put("pods", `${E}-0`, { status: { conditions: [{ type: "Ready", status }] } });
+        ready("True");
+        clock.after(20, () => ready("False"));
+        let begun;
+        cluster.on("decommission 4 5 --dry-run --checks=enabled", () => {
+            begun ??= [clock.now() >= 20, cluster.record.draining];
+            throw new Error("interrupted");
+        });
+        await cluster.membership({ timeout: 60 });
+        expect(begun).toEqual([true, [D, E]]);
+        await cluster.membership({ members: [A, B, C, D, E], planned: [A, B, C, D, E] });
+        expect(cluster.record.draining).toEqual([]);
+    });
+
     test("stay if the server finds no other place for their replicas", async () => {
         const blocked = failure(outputOf("cockroachdb", "node-decommission-stderr--blocked"));
         const cluster = withFive().on("--checks=enabled", blocked);

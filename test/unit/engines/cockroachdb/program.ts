@@ -109,8 +109,8 @@ export class Imitation {
             });
         this.scene = new Scene(record, { tools: () => Promise.resolve({ run } as Tools) });
         this.scene.mount("credentials", { "app-password": "the-password-of-the-app" });
-        this.scene.api.before = ({ method, kind, name }) => {
-            if (method !== "DELETE" || kind !== "pods") return undefined;
+        this.scene.api.before = ({ method, kind, name, isDryRun }) => {
+            if (method !== "DELETE" || kind !== "pods" || isDryRun) return undefined;
             this.deleted.push(name);
             this.onRestart(name.replace(/-0$/, ""));
             return undefined;

@@ -242,8 +242,8 @@ function five({
             ...answers,
         },
     );
-    imitation.scene.api.before = ({ method, kind, name }) => {
-        if (method !== "DELETE" || kind !== "pods") return undefined;
+    imitation.scene.api.before = ({ method, kind, name, isDryRun }) => {
+        if (method !== "DELETE" || kind !== "pods" || isDryRun) return undefined;
         stopped.add(name.slice(0, -2));
         imitation.commands.push(`restart ${name.slice(0, -2)}`);
         return undefined;

@@ -1,5 +1,6 @@
 // The state of the member's own node, for the readiness probe and the report.
 
+import { whyDraining } from "../../../../pod/agent/draining";
 import type { Member } from "../../../../pod/agent/member";
 import type { ClusterNames } from "../../../../pod/plans";
 import type { Observation, Problem } from "../../../../pod/report";
@@ -7,7 +8,7 @@ import type { CatchingUp } from "./catching-up";
 import { type Get, type Metrics, metricsOf, whyNotServing } from "./http";
 
 const OWN_HOST = "127.0.0.1";
-/** The seconds between two looks at the metrics, which are long, and at the number of members. A fault is followed more closely. */
+/** The seconds between two looks at the metrics, which are long. A fault is followed more closely. */
 const METRICS_SECONDS = { healthy: 30, faulty: 10 };
 /** A majority of a range's three replicas. */
 const MAJORITY = 2;
@@ -18,10 +19,10 @@ export function observing(member: Member, get: Get, catchingUp: CatchingUp) {
     let metrics: Metrics | undefined;
     let readAt = -Infinity;
 
-    /** These answers are only for the report, so the probe does not wait for them. */
+    /** The metrics are only for the report, so the probe does not wait for them. */
     const refresh = async () => {
         readAt = clock.now();
-        void member.readRecord().catch(() => undefined);
+
         metrics = await metricsOf(get, OWN_HOST).catch(() => undefined);
     };
 
@@ -49,7 +50,7 @@ export function observing(member: Member, get: Get, catchingUp: CatchingUp) {
         if (clock.now() >= readAt + pause) void refresh();
         return {
             role: serves ? "peer" : undefined,
-            unready: await whyUnready(refusal),
+            unready: whyDraining(member) ?? (await whyUnready(refusal)),
             acceptsWrites: serves,
             counts: serves,
             // Any two members may have two of a range's three replicas.

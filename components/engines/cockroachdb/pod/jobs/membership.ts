@@ -18,6 +18,7 @@ export function membershipVerbs(
     const database = new Database(job, dialect, () => job.plan.members);
     const decommissioning = new Decommissioning(job, database);
     return {
+        servesWhileLeaving: true,
         prepare: () => database.awaitCertificates(),
         findRunning: () => findRunning(job, database),
         form: (member) => form(job, database, member),

@@ -1,6 +1,7 @@
 // What the agent sees of its master or tserver, for the readiness probe and the report. Each look asks the consoles. The vendor's tools are
 // processes, so their good answer is used again for a while.
 
+import { whyDraining } from "../../../../pod/agent/draining";
 import { type Markers, markersIn } from "../../../../pod/agent/markers";
 import type { Member } from "../../../../pod/agent/member";
 import { messageOf } from "../../../../pod/log";
@@ -93,7 +94,7 @@ export class Observations {
         return {
             // While the data of an earlier stack is taken over, the first tserver alone has no majority. And Pulumi creates the next one
             // only when the previous one is ready.
-            unready: record?.mayAdopt ? undefined : why,
+            unready: whyDraining(member) ?? (record?.mayAdopt ? undefined : why),
             counts: !why,
             quorum,
             acceptsWrites: !why && leader !== undefined && running.length + 1 >= quorum,

@@ -22,6 +22,7 @@ export function membershipVerbs(job: Job, network: Network): MembershipVerbs {
     const universe = universeOf(job, network);
     const blacklist = new Blacklist(job, universe);
     return {
+        servesWhileLeaving: true,
         prepare: () => prepare(job, universe),
         findRunning: () => findRunning(job, universe),
         form: () => form(job, universe),
