@@ -147,7 +147,7 @@ test("the evidence describes the cluster", async () => {
 });
 
 test("images that a node cannot pull are reported, each with the way to set another one", async () => {
-    const images = ["kwdb/kwdb:3.2.2", "node:20"].map((image) => ({
+    const images = ["kwdb/kwdb:3.4.0", "node:20"].map((image) => ({
         image,
         what: "the default",
         instead: `not ${image}`,
@@ -155,7 +155,7 @@ test("images that a node cannot pull are reported, each with the way to set anot
     const { signal } = new AbortController();
     const missing = missingImages(kubectl, images, "IfNotPresent", signal);
     const containerStatuses = [
-        { reason: "ErrImagePull", message: "kwdb/kwdb:3.2.2: not found" },
+        { reason: "ErrImagePull", message: "kwdb/kwdb:3.4.0: not found" },
         { reason: "ContainerCreating" },
     ].map((waiting, index) => ({
         ...{ name: `image-${index}`, image: "", imageID: "", ready: false, restartCount: 0 },
@@ -181,8 +181,8 @@ test("images that a node cannot pull are reported, each with the way to set anot
     });
     expect(await missing).toEqual([
         {
-            what: "kwdb/kwdb:3.2.2, the default: kwdb/kwdb:3.2.2: not found",
-            command: "not kwdb/kwdb:3.2.2",
+            what: "kwdb/kwdb:3.4.0, the default: kwdb/kwdb:3.4.0: not found",
+            command: "not kwdb/kwdb:3.4.0",
         },
     ]);
 });

@@ -7,10 +7,9 @@ import { compareSeries, majorOf, seriesOf } from "../../specification/series";
 import type { CompleteSpec } from "../../specification/spec";
 import { familyEngine, memoryFlags } from "../cockroachdb/family";
 import type { Port } from "../engine";
-import { KWBASE } from "./pod/plans";
+import { haveSameFormat, KWBASE } from "./pod/plans";
 
-/** The newest image in the vendor's courses (github.com/KWDB/playground, 2026-08-11). */
-const DEFAULT_VERSION = "3.2.2"; // renovate: kwdb/kwdb
+const DEFAULT_VERSION = "3.4.0"; // renovate: kwdb/kwdb
 /** This series is refused: it cannot limit the cache of last rows (`ts.last_cache_size.max_limit` is new in 3.1.0). */
 const TOO_OLD = "3.0";
 
@@ -67,9 +66,9 @@ export const kaiwudbCaches = (limit: string): Readonly<Record<string, string>> =
 /** Time for a member to stop: up to 180 s until no other member is stopping, and 90 s for the drain (pod/scripts/kwbase.sh). */
 const GRACE_SECONDS = 270;
 
-/** Upgrades are possible within 3.x, node by node. There are no downgrades, and data of 2.x needs an export and import. */
+/** Upgrades go node by node. There are no downgrades. */
 function upgradeRefusal(from: string, to: string): string | undefined {
-    if (majorOf(from) !== majorOf(to)) {
+    if (!haveSameFormat(from, to)) {
         return `KaiwuDB ${to} cannot open the data of ${from}: make a second cluster and move the data by EXPORT and IMPORT`;
     }
     // The program does not refuse data of a newer 3.x, patch releases included. So the plan must.

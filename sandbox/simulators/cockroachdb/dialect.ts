@@ -83,14 +83,17 @@ export const cockroach = (version: string): Dialect => ({
     },
 });
 
+/** The releases from 3.3 on have one version, and those before another, which sorts higher (pkg/clusterversion). */
+const kwbaseClusterVersion = (release: string): string =>
+    /^3\.[0-2]\b/.test(release) ? "20.1-3" : "3.2-2";
+
 export const kwbase = (version: string): Dialect => ({
     program: "kwbase",
     title: "KaiwuDB",
     version,
     internal: "kwdb_internal",
     isModern: false,
-    // All 3.x releases have this version (pkg/clusterversion).
-    clusterVersion: "20.1-3",
+    clusterVersion: kwbaseClusterVersion(version),
     hasConsole: false,
     // KaiwuDB has a fork of the csv writer, which quotes an empty field (pkg/util/encoding/csv/writer.go).
     empty: '""',
@@ -109,10 +112,11 @@ export const kwbase = (version: string): Dialect => ({
         "ts.raft_log.sync_period": "10s",
     },
     series: twoNumbers,
-    // Within 3.x a binary opens the data of every release. Only Quorum refuses some changes, in its plan.
+    // A binary opens the data of every release with its cluster version. Only Quorum refuses some changes, in its plan.
     upgradeRefusal: (from, to) => {
         const [old, wanted] = [from, to].map((series) => Number(series.split(".")[0]));
-        if (wanted! < old!) return tooNew("kwbase", from, to);
+        const isLower = kwbaseClusterVersion(from) !== kwbaseClusterVersion(to);
+        if (wanted! < old! || (wanted === old && isLower)) return tooNew("kwbase", from, to);
         return wanted! > old! ? tooOld("kwbase", from, to, `${wanted!}.0`) : undefined;
     },
 });

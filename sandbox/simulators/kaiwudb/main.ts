@@ -4,4 +4,4 @@ import { command } from "../cockroachdb/commands.js";
 import { kwbase } from "../cockroachdb/dialect.js";
 import { run } from "../shared/index.js";
 
-await run(([, ...args]) => command(kwbase(process.env["SIMULATED_VERSION"] ?? "3.2.2"), args));
+await run(([, ...args]) => command(kwbase(process.env["SIMULATED_VERSION"] ?? "3.4.0"), args));

@@ -88,8 +88,8 @@ export const kaiwudb: Subject = {
     cluster: "kai",
     engine: "kaiwudb",
     container: "kwbase",
-    image: "localhost/kaiwudb-simulator:3.2.2",
-    config: { version: "3.2.2", resources: { cpu: "50m", memory: "1Gi" } },
+    image: "localhost/kaiwudb-simulator:3.4.0",
+    config: { version: "3.4.0", resources: { cpu: "50m", memory: "1Gi" } },
 };
 
 export const mongodb: FaultSubject = {

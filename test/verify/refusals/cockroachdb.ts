@@ -32,7 +32,7 @@ export const KAIWUDB: Kin = {
     program: "/kaiwudb/bin/kwbase",
     old: "3.1.0",
     wanted: "3.2.2",
-    skips: { to: "4.0.0", words: "quorum:version" },
+    skips: { to: "3.4.0", words: "cannot open the data of 3.1.0" },
     finalizes: false,
     // The initialized node answers with the first message, and a node that has joined it with the second.
     initialized: /already (been initialized|connected to cluster)/,

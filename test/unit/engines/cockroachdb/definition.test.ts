@@ -198,6 +198,8 @@ describe("upgrades", () => {
         expect(kaiwudb.upgradeRefusal("3.2.2", "3.2.1")).toBe(
             "KaiwuDB cannot go back from 3.2.2 to 3.2.1",
         );
+        expect(kaiwudb.upgradeRefusal("3.3.0", "3.4.0")).toBeUndefined();
+        expect(kaiwudb.upgradeRefusal("3.2.2", "3.3.0")).toContain("cannot open the data of 3.2.2");
         expect(kaiwudb.upgradeRefusal("2.2.0", "3.2.2")).toContain("EXPORT and IMPORT");
     });
 });

@@ -161,6 +161,12 @@ describe("an upgrade to KaiwuDB 3.2", () => {
         expect((await from("3.1.0").upgradeCheck([], "3.1")).output).toContain(DONE);
     });
 
+    test("is refused from 3.2 to 3.4", async () => {
+        expect((await from("3.2.2").upgradeCheck([], "3.4")).output).toContain(
+            "runs 3.2.2, and there is no upgrade from there to 3.4",
+        );
+    });
+
     test("is refused from 2.x", async () => {
         expect((await from("2.2.0", true).upgradeCheck()).output).toContain(
             `REFUSED: node 1 (${A}) runs 2.2.0, and there is no upgrade`,

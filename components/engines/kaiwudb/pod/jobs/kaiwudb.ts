@@ -1,10 +1,10 @@
-// KaiwuDB's dialect. KaiwuDB was forked from CockroachDB 20.1, and lacks later features. All 3.x releases have the same cluster version
-// (20.1-3: pkg/clusterversion), so there is nothing to finalize after an upgrade.
+// KaiwuDB's dialect. KaiwuDB was forked from CockroachDB 20.1, and lacks later features. Releases that open the same data have the same
+// cluster version (../plans.ts), so there is nothing to finalize after an upgrade.
 
-import { compareSeries, majorOf, seriesOf } from "../../../../specification/series";
+import { compareSeries, seriesOf } from "../../../../specification/series";
 import type { Dialect, Questions } from "../../../cockroachdb/pod/jobs/dialect";
 import { named } from "../../../cockroachdb/pod/jobs/nodes";
-import { KWBASE } from "../plans";
+import { haveSameFormat, KWBASE } from "../plans";
 
 /** The first series that writes the log of time series at once by default. */
 const WRITES_AT_ONCE = "3.2";
@@ -24,13 +24,12 @@ export const KAIWUDB: Dialect = {
         return state === "dead" && (await database.replicasOf([id]).catch(() => undefined)) === 0;
     },
 
-    // The vendor documents upgrades from 3.0 on to any newer 3.x, and no downgrades.
     upgradeRefusal: async (database, nodes, series) => {
         const writesAtOnce = (each: string) => compareSeries(seriesOf(each), WRITES_AT_ONCE) >= 0;
         for (const node of nodes) {
             const { version, state } = node;
             if (version === undefined || state === "left") continue;
-            if (majorOf(version) !== majorOf(series)) {
+            if (!haveSameFormat(version, series)) {
                 return `${named(node)} runs ${version}, and there is no upgrade from there to ${series}. Set quorum:version back.`;
             }
             if (writesAtOnce(series) && !writesAtOnce(version) && !(await isLogWritten(database))) {
