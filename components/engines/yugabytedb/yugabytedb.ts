@@ -243,6 +243,15 @@ function validate(spec: CompleteSpec): Problem[] {
 /** Upgrades may skip series. The previous upgrade must be finalized, which the upgrade check verifies. */
 function upgradeRefusal(from: string, to: string): string | undefined {
     const numbers = (version: string) => version.split(/[.-]b?/).join(".");
+    const isFrom = (version: string, first: string) => compareSeries(numbers(version), first) >= 0;
+    // The release notes of 2026.1.
+    if (
+        isFrom(from, "2025.2.6") &&
+        !isFrom(from, "2026") &&
+        isFrom(to, "2026") &&
+        !isFrom(to, "2026.1.2")
+    )
+        return `YugabyteDB upgrades only to a later release, and ${to} lacks changes of ${from}: choose ${DEFAULT_VERSION}`;
     return compareSeries(numbers(to), numbers(from)) < 0
         ? `YugabyteDB goes back from ${from} to ${to} only while the upgrade is not finalized, and tservers before masters: ` +
               `read "Rollback phase" of its upgrade guide`

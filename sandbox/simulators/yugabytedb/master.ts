@@ -437,7 +437,7 @@ class Master {
         if (!example) return {};
         log(`${uuids.join(", ")} cannot be spared: ${lacking.length} tablets would lack copies`);
         throw new Refusal(
-            `Unable to check if nodes are safe to take down: ${lacking.length} tablet(s) would be under-replicated. Example: tablet ${example.name} would be under-replicated by ${example.missing} replicas`,
+            `Unable to check if nodes are safe to take down: Taking down the requested node(s) is unsafe because ${lacking.length} tablet(s) would not have enough replicas for quorum. For example, tablet ${example.name} will have ${example.missing} fewer replica than needed for quorum.`,
         );
     }
 

@@ -20,6 +20,9 @@ export interface Dump {
 }
 
 export interface Dumper {
+    /** Whether only the release that made a dump can load it, and later ones of its series. Default: the whole series can. */
+    readonly needsOwnRelease?: true;
+
     /** Dumps all databases and users into an empty folder. The dump has every write that was acknowledged before the call. */
     readonly make: (dump: Dump) => Promise<void>;
     /** Checks a dump as far as the engine allows. Resolves to what was done, as a past participle: "restored on a private server". */

@@ -24,7 +24,7 @@ export function main(dumper: Dumper): void {
             return watch(context);
         },
         verify: async (context) => verifyDump(await beginWork(context), dumper),
-        find: checkOrigin,
+        find: (context) => checkOrigin(context, dumper),
         load: async (context) => loadOrigin(await beginWork(context), dumper),
     });
 }

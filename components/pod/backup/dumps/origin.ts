@@ -12,7 +12,7 @@ import { describeDamage, type Survey } from "../survey";
 import { originStatus, type OriginTask, type Task, urlOf } from "../task";
 import { formatDuration, formatTime, parseTime, secondAfter } from "../time";
 import type { Dumper } from "./dumper";
-import { fetchDump, isSameSeries } from "./take";
+import { canLoad, fetchDump } from "./take";
 
 /** The last dump that had ended by a time, or the newest one. An older dump never takes the place of a damaged one. */
 export function chooseDump(
@@ -78,7 +78,7 @@ const writeLoad = ({ pod }: TaskContext, load: Load) =>
 const originOf = ({ origin }: Task) => origin as OriginTask & { from: "archive" };
 
 /** Chooses the dump, and refuses an origin that cannot be loaded. */
-export async function checkOrigin(context: TaskContext): Promise<void> {
+export async function checkOrigin(context: TaskContext, dumper: Dumper): Promise<void> {
     const { pod, task, recordId } = context;
     const origin = originOf(task);
     const asked = `${urlOf(origin.store, origin.archive)}${origin.time ? ` at ${origin.time}` : ""}`;
@@ -87,9 +87,9 @@ export async function checkOrigin(context: TaskContext): Promise<void> {
     const { id, archive, survey } = await findArchive(context, origin);
     const base = chooseDump(survey, origin.time);
     const cannotOpen = (version: string) =>
-        isSameSeries(version, task.cluster.version)
+        canLoad(dumper, version, task.cluster.version)
             ? undefined
-            : `dump ${base.id} is of another release series`;
+            : `dump ${base.id} is of another release series, or of a newer release`;
     refuseOtherKind(
         { task, database: { cannotOpen, storedSettings: {} } },
         archive.store.url,

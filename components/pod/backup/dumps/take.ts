@@ -1,6 +1,6 @@
 // Takes a dump, and verifies one.
 
-import { seriesOf } from "../../../specification/series";
+import { compareSeries, seriesOf } from "../../../specification/series";
 import type { Archive } from "../archive";
 import { addToArchive, kindOf } from "../base";
 import { type Base, bytesOf, filesOf, formatBytes } from "../catalogue";
@@ -73,14 +73,22 @@ export async function fetchDump(context: WorkContext, archive: Archive, base: Ba
 }
 
 /** Vendors differ in which releases read a dump. All of them support the series that made it. */
-export const isSameSeries = (one: string, other: string): boolean =>
-    seriesOf(one) === seriesOf(other);
+export const canLoad = (
+    { needsOwnRelease }: Pick<Dumper, "needsOwnRelease">,
+    made: string,
+    own: string,
+): boolean =>
+    seriesOf(made) === seriesOf(own) &&
+    !(needsOwnRelease && compareSeries(releaseIn(made), releaseIn(own)) > 0);
+
+/** A version without its build. */
+const releaseIn = (version: string): string => version.split("-")[0]!;
 
 /** Checks a random dump of this release series. */
 export const verifyDump = (context: WorkContext, dumper: Dumper): Promise<void> =>
     verifying(context, async (archive, { bases }, result) => {
         const own = context.task.cluster.version;
-        const usable = bases.filter(({ version }) => isSameSeries(version, own));
+        const usable = bases.filter(({ version }) => canLoad(dumper, version, own));
         const base = usable[Math.floor(Math.random() * usable.length)];
         if (!base)
             throw new Error(

@@ -298,6 +298,11 @@ describe("a member that is told to stop", () => {
         return { uuids, output: scene.output, seconds: scene.clock.now() };
     }
 
+    test("understands the refusal of newer releases", async () => {
+        const refusal = failure("are-nodes-safe-to-take-down--no-quorum");
+        expect((await stopping(MASTER, refusal, 2)).uuids).toHaveLength(3);
+    });
+
     test.each([
         [B, "4f5e4f2de0294c44bc30c15d1e4ce337", MASTERS[2]],
         [SECOND_MASTER, "9671a45b35da496588e36cf92e10e5f6", C],

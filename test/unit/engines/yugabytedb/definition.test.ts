@@ -9,6 +9,8 @@ import {
 } from "../../../../components/engines/yugabytedb/yugabytedb.js";
 import { certificateFiles } from "../../../../components/engines/certificates.js";
 import { memberContainers } from "../../../../components/engines/containers.js";
+import { dumper } from "../../../../components/engines/yugabytedb/pod/backup/dumper.js";
+import { canLoad } from "../../../../components/pod/backup/dumps/take.js";
 import type { AgentPart } from "../../../../components/engines/yugabytedb/pod/plans.js";
 import { uriOf } from "../../../../components/objects/binding.js";
 import { membershipHash } from "../../../../components/objects/membership.js";
@@ -129,6 +131,10 @@ describe("YugabyteDB refuses", () => {
             "only while the upgrade is not finalized",
         );
         expect(yugabytedb.upgradeRefusal("2025.2.3.0-b149", "2026.1.0.1-b1")).toBeUndefined();
+        expect(yugabytedb.upgradeRefusal("2025.2.6.0-b1", "2026.1.1.2-b1")).toContain(
+            "only to a later release",
+        );
+        expect(yugabytedb.upgradeRefusal("2025.2.6.0-b1", "2026.1.3.3-b3")).toBeUndefined();
         expect(yugabytedb.upgradeRefusal("2026.1.0.1-b1", "2026.1.0.1-b2")).toBeUndefined();
     });
 });
@@ -198,4 +204,11 @@ describe("PostgreSQL's backends reach their own tserver", () => {
         );
         expect(localEndpointMismatch(without, pem, "127.0.0.1")).toBeUndefined();
     });
+});
+
+test("a dump is loaded only by its own release, and by later ones of its series", () => {
+    const releases = ["2026.1.1.2-b9", "2026.1.2.0-b1", "2026.1.3.3-b3", "2026.2.0.0-b1"];
+    expect(releases.filter((own) => canLoad(dumper, "2026.1.2.0-b5", own))).toEqual(
+        releases.slice(1, 3),
+    );
 });

@@ -154,15 +154,8 @@ describe("finalizing", () => {
     test("is done after an upgrade within a series, once", async () => {
         const imitation = upgraded();
         expect((await run(imitation, plan)).record.finalized).toBe(NEXT);
-        const { changes, output } = await run(imitation, plan);
+        const { changes } = await run(imitation, plan);
         expect(changes).toEqual(["promote_auto_flags", "upgrade_ysql"]);
-        expect(output).not.toContain("after a restart");
-    });
-    test("reports that the promoted flags need a restart", async () => {
-        const promote_auto_flags = printed("promote-auto-flags--restart-needed");
-        expect((await run(upgraded({ promote_auto_flags }), plan)).output).toContain(
-            "some of the promoted flags work only after a restart",
-        );
     });
     test.each(["no-sql", "no-tserver"])(
         "is not complete while upgrade_ysql says %s",

@@ -133,7 +133,7 @@ class Bucket {
         } as unknown as Dumper;
         const work = hasLog
             ? fromArchive(context, { ...ORIGIN, time, trustOwners: false })
-            : checkOrigin(context).then(() => loadOrigin(context, dumper));
+            : checkOrigin(context, dumper).then(() => loadOrigin(context, dumper));
         return work.then(() => rows, failureLine);
     }
 }

@@ -33,6 +33,9 @@ export function agentVerbs(member: Member<AgentPart>, network: Network): AgentVe
 }
 
 /** A member that has restarted is ready when it has replayed its logs. Its copies may still lag, so a stop could take the second of three. */
+/** The masters' refusal (src/yb/master/tablet_health_manager.cc). The sentence after this part differs between releases. */
+const UNSAFE = /Illegal state.*Unable to check if nodes are safe to take down/;
+
 function turnVerbs(name: string, universe: Universe): TurnVerbs {
     const checkSafety = async () => {
         const listed = await universe.find(name);
@@ -47,8 +50,7 @@ function turnVerbs(name: string, universe: Universe): TurnVerbs {
             checkSafety().then(
                 () => true,
                 (error: unknown) =>
-                    !(error instanceof CommandError) ||
-                    !(error.errors + error.output).includes("would be under-replicated"),
+                    !(error instanceof CommandError) || !UNSAFE.test(error.errors + error.output),
             ),
     };
 }

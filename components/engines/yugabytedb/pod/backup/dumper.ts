@@ -69,6 +69,9 @@ export function newRoles(statements: string, existing: readonly string[], applic
 const listIn = (folder: string): string => `${folder}/databases.json`;
 
 export const dumper: Dumper = {
+    // From 2026.1.2 on, a dump has the command \restrict, which an older ysqlsh does not know.
+    needsOwnRelease: true,
+
     make: async (dump) => {
         const { folder } = dump;
         const { run, ask } = await connect(dump);

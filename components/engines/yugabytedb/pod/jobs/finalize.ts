@@ -23,14 +23,9 @@ export async function finalize(job: MembershipJob, universe: Universe): Promise<
     }
     await job.step(`finalize ${release}`);
     await checkAllRun(job, universe, release);
-    const answer = await job.change("yb-admin promote_auto_flags is not answered", () =>
+    await job.change("yb-admin promote_auto_flags is not answered", () =>
         universe.admin(["promote_auto_flags"]),
     );
-    if (answer.includes("need to be restarted")) {
-        job.log(
-            "some of the promoted flags work only after a restart of every member, one at a time, masters first",
-        );
-    }
     await job.pod.clock.sleep(FLAGS_SECONDS);
     // Statements of applications can interrupt this, and then it must be repeated (upgrade guide, "Upgrade the YSQL system catalog").
     await job.retry("the YSQL catalogue could not be upgraded", () =>
