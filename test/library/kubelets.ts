@@ -273,7 +273,8 @@ export class ScriptedCluster {
         const record = (await this.list("endpointslices", namespace)).find(
             ({ metadata }) => metadata.annotations?.["quorum.dev/plan"],
         );
-        const annotations = annotationsOf({ clusterId: "imitated", members });
+        // A record of PostgreSQL without `durability` is one that Patroni runs.
+        const annotations = annotationsOf({ clusterId: "imitated", members, durability: "quorum" });
         await this.patch("endpointslices", record!.metadata, { metadata: { annotations } });
         return true;
     }
