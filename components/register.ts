@@ -6,7 +6,7 @@ import { Refusal } from "./specification/refusal";
 import { diskSizesOf } from "./plan/disks";
 import { isRehearsalCopy, objectNames } from "./plan/names";
 import type { Member } from "./plan/topology";
-import { isFormed } from "./pod/record";
+
 import { Connection } from "./running/connection";
 import { memberIn } from "./running/progress";
 import { tellRefusedPods } from "./running/refused-pods";
@@ -289,10 +289,7 @@ function registerMembers(
     }: Pick<Membership, "check"> & Omit<MemberArgs, "storage" | "previous">,
     { kubernetes, running }: Request,
 ): ReadonlyMap<Member, MemberResource> {
-    const { engine, facts, spec } = afterBase;
-    // In a new cluster only settings can be refused, and the check's job takes seconds.
-    const isNew = running?.members.length === 0 && !(running.record && isFormed(running.record));
-    const checks = isNew && Object.keys(spec.settings ?? {}).length === 0 ? [] : [check];
+    const { engine, facts } = afterBase;
     const areTogether = Boolean(running?.record && engine.stopOfAll?.(running.record));
     const members = new Map<Member, MemberResource>();
     const storages = new Map(places.map((place) => [place, openStorage(place.cluster)]));
@@ -303,7 +300,8 @@ function registerMembers(
         const place = placeOf(member, places);
         const needed = [
             ...afterBase.options.dependsOn,
-            ...checks,
+            check,
+
             ...place.base,
             ...kubernetes.machinesOf(member.zone),
         ];

@@ -16,7 +16,7 @@ import { ofUpdate, registerJob } from "./job";
 /** Time limit of the check, in seconds. The check waits for an election. Its wait for long work comes on top. */
 const SECONDS = 300;
 
-/** Registers the job, which members wait for unless they are all new. It runs again when their pods or its plan change. */
+/** Registers the job, which members wait for. It runs again when their pods or its plan change. */
 export function registerUpgradeCheck(cluster: Cluster): k8s.batch.v1.Job {
     const { engine, facts, files, spec } = cluster;
     const name = `${objectNames(spec).membership}-upgrade`;

@@ -106,10 +106,8 @@ async function form(job: MembershipJob, verbs: MembershipVerbs): Promise<void> {
     const { forming } = await job.changeRecord(claimed(job.plan.forms));
     if (forming !== "") {
         await job.step(`form the cluster on ${forming}`);
-        const made = await resume(job, await verbs.form(forming), !job.plan.adopt);
-        // The members of a new cluster do not wait for the check before a restart, so that check may come only now.
-        const checked = job.plan.adopt ? {} : { checked: job.record.pods };
-        await job.changeRecord(formed({ ...made, changes: { ...made.changes, ...checked } }));
+        const made = await verbs.form(forming);
+        await job.changeRecord(formed(await resume(job, made, !job.plan.adopt)));
     }
     job.log(`the cluster has formed; its ID is ${job.record.clusterId}`);
 }

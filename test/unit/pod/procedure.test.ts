@@ -55,18 +55,6 @@ describe("a job compares the plan with the members in the record", () => {
     });
 });
 
-test.each([
-    [false, "wanted"],
-    [true, ""],
-])(
-    "a late check before a restart passes a cluster that was just formed (adopt: %s)",
-    async (adopt, checked) => {
-        const scene = new Scene({ pods: "wanted" });
-        await run(scene, { adopt });
-        expect(scene.api.record).toMatchObject({ clusterId: "7", checked });
-    },
-);
-
 describe("a member that leaves", () => {
     const FORMED: RecordValues = { plan: "old", clusterId: "7", members: [A, B, C] };
     const TWO = { members: [A, B], deletesClaims: true };
