@@ -145,7 +145,10 @@ describe.each(["group", "async"])("replication %s", (replication) => {
             const STATE =
                 "SELECT member_state FROM performance_schema.replication_group_members WHERE member_id = @@server_uuid";
             for (let round = 0; round < 3; round++) {
-                await joiner.run("STOP GROUP_REPLICATION");
+                // A member is ONLINE a moment before its agent's START has ended, and refuses a STOP until then.
+                await until("the stop", () =>
+                    joiner.run("STOP GROUP_REPLICATION").then(() => true),
+                );
                 await until(
                     "the join",
                     async () => (await joiner.value(STATE)) === "ONLINE",
