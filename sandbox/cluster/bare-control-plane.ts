@@ -146,7 +146,7 @@ export async function startApiServer(
     await using onFailure = new AsyncDisposableStack();
     const processes = onFailure.use(new Processes());
     const { privateKey } = generateKeyPairSync("rsa", { modulusLength: 2048 });
-    const pem = privateKey.export({ type: "pkcs8", format: "pem" }).toString();
+    const pem = privateKey.export({ type: "pkcs8", format: "pem" });
     const key = processes.file("service-account.key", pem);
     const [token, port] = [randomBytes(16).toString("hex"), await freePort()];
     const program = binary("kubernetes", "kube-apiserver");

@@ -24,7 +24,7 @@ const PROGRAMS = "/usr/lib/postgresql/18/bin";
  * inserted, not before the commit. Kine fills gaps between ids: in PostgreSQL it would wait for the commit of a row with that id. In
  * YugabyteDB the row has not arrived yet, and the gap is filled.
  */
-export const LATE_ROWS = `
+const LATE_ROWS = `
     CREATE FUNCTION arrive_late() RETURNS trigger LANGUAGE plpgsql AS
         $$ BEGIN
             PERFORM pg_sleep(CASE WHEN random() < 0.01 THEN 0.1 ELSE 0.003 + 0.007 * random() END);

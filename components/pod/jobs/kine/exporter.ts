@@ -11,7 +11,7 @@ const SCRAPE_SECONDS = 5;
 /** Both parts use an index. */
 const REVISIONS = `SELECT (SELECT MAX(id) FROM kine) AS newest, (SELECT MAX(prev_revision) FROM kine WHERE ${COMPACTION_ROW}) AS compacted`;
 
-export async function revisionsOf(table: KineTable): Promise<Sample[]> {
+async function revisionsOf(table: KineTable): Promise<Sample[]> {
     const [row] = await using(table.open(SCRAPE_SECONDS), (sql) =>
         sql<Record<"newest" | "compacted", string | number | null>>(REVISIONS),
     );

@@ -19,7 +19,7 @@ export interface KineTable {
      */
     open(seconds?: number): Promise<Session>;
     /** Waits for a lock that one session has at a time, until that session ends. Kine does not need it. */
-    lock(sql: Sql): Promise<void>;
+    lock(sql: Sql): Promise<unknown>;
     /** Creates the table if it is missing. */
     create(sql: Sql): Promise<void>;
     /**
@@ -34,9 +34,9 @@ export interface KineTable {
      */
     identity(sql: Sql): Promise<string | undefined>;
     /** Inserts a row without an object at this revision, after all running writes. Later rows get higher revisions. */
-    skipTo(sql: Sql, revision: number): Promise<void>;
+    skipTo(sql: Sql, revision: number): Promise<unknown>;
     /** Resolves when the statements with which Kine starts would not make writes wait. */
-    beforeStart?(sql: Sql): Promise<void>;
+    beforeStart?(sql: Sql): Promise<unknown>;
 }
 
 /** The row in which Kine notes up to which revision it has compacted (k3s-io/kine, pkg/drivers/generic). */

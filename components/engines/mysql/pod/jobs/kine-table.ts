@@ -118,6 +118,5 @@ export const kineTable = (
         const [kills] = await sql<{ Value: string }>("SHOW GLOBAL STATUS LIKE 'Com_kill'");
         return row!.identity === null ? undefined : `${row!.identity} ${kills!.Value}`;
     },
-    skipTo: async (sql, revision) =>
-        void (await sql(`${INSERT} VALUES (${revision}, ${gapAt(revision)})`)),
+    skipTo: (sql, revision) => sql(`${INSERT} VALUES (${revision}, ${gapAt(revision)})`),
 });

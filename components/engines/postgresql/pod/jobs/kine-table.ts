@@ -84,7 +84,7 @@ export const kineTable = (
             });
         return { sql: (statement) => session.rows(statement), close };
     },
-    lock: async (sql) => void (await sql(`SELECT pg_advisory_lock(${LOCKS.table})`)),
+    lock: (sql) => sql(`SELECT pg_advisory_lock(${LOCKS.table})`),
     async create(sql) {
         const columns = Object.entries({ ...COLUMNS, id: "bigserial PRIMARY KEY" });
         await sql(
@@ -135,5 +135,5 @@ export const kineTable = (
         await sql(`${INSERT} VALUES (${id}, ${gapAt(revision)})`);
     },
     // Kine's CREATE INDEX IF NOT EXISTS would wait for a VACUUM, and all writes would wait behind it.
-    beforeStart: async (sql) => void (await sql(AFTER_VACUUM)),
+    beforeStart: (sql) => sql(AFTER_VACUUM),
 });
