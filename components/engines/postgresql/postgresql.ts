@@ -375,9 +375,7 @@ const kine: KinePart = {
                   {
                       path: "durability",
                       value: durabilityOf(spec),
-                      reason:
-                          "Kine needs quorum: with async a failover may lose writes, and a control plane fails when revisions " +
-                          "that it has acted on are lost and their numbers are used again",
+                      reason: "Kine needs quorum: with async a failover may lose writes that the control plane has acted on",
                   },
               ]
             : [],

@@ -151,7 +151,7 @@ describe("a specification", () => {
         [
             { engine: "postgresql", replication: undefined, addons: ["kine"], durability: "async" },
             [
-                '  quorum:durability = "async": Kine needs quorum: with async a failover may lose writes, and a control plane fails when revisions that it has acted on are lost and their numbers are used again',
+                '  quorum:durability = "async": Kine needs quorum: with async a failover may lose writes that the control plane has acted on',
             ],
         ],
         [

@@ -103,7 +103,6 @@ export class Supervisor {
         this.served = await this.enterGeneration(table, session.sql).finally(() => done.abort());
         this.sentinel?.session.close();
         this.sentinel = undefined;
-
         this.sentinel = { session: await table.open(), isLost: false };
     }
 
