@@ -203,7 +203,7 @@ export interface KinePart {
     /** The server's settings that Kine needs. They are defaults of `quorum:settings` while the add-on is on. */
     readonly settings?: (
         spec: Pick<CompleteSpec, "replication">,
-    ) => Readonly<Record<string, string>>;
+    ) => Readonly<Record<string, string>> | undefined;
     /** Environment variables with Kine's options (k3s-io/kine, pkg/app/app.go). */
     readonly options?: Readonly<Record<string, string>>;
     /**

@@ -380,7 +380,7 @@ const kine: KinePart = {
     // (pod/jobs/passwords.ts).
     passwordEnd: "-Aa1",
     // Otherwise a compaction logs every object that it deletes. A group refuses so large a transaction (memoryPlan), and Kine exits.
-    settings: (spec) => ({ ...(isGroup(spec) && { binlog_row_image: "NOBLOB" }) }),
+    settings: (spec) => (isGroup(spec) ? { binlog_row_image: "NOBLOB" } : undefined),
     options: {
         // Writes wait during each step of a compaction. 100 revisions are Kine's minimum, and 1000 its default.
         KINE_COMPACT_BATCH_SIZE: "100",

@@ -438,7 +438,7 @@ describe("an image", () => {
         ["postgresql", "registry.example/postgres:18.1", "18.1"],
         ["mongodb", "localhost/mongodb-simulator:8.0.40-r1", undefined],
         ["cockroachdb", "mirror/cockroach:v26.2.2", undefined],
-        ["kaiwudb", "localhost/kaiwudb-simulator:3.2.2", undefined],
+        ["kaiwudb", "localhost/kaiwudb-simulator:3.4.0", undefined],
         ["yugabytedb", "localhost/yugabytedb-simulator:2026.1.3.3-b3-r1", undefined],
     ])("of %s may be %s with version %s", (engine, image, version) =>
         expect(refusals({ ...good, engine, image, ...(version && { version }) })).toEqual([]),

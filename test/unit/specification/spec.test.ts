@@ -83,15 +83,13 @@ describe("a specification", () => {
 
     test("with the add-on kine has the settings that Kine needs on MySQL, unless it has its own", () => {
         const settingsOf = (over: object) => acceptSpec({ ...withKine, ...over }).spec.settings;
-        const lock = { innodb_autoinc_lock_mode: "1" };
-        expect(settingsOf({ replication: "async" })).toEqual(lock);
+        expect(settingsOf({ replication: "async" })).toBeUndefined();
         expect(settingsOf({ replication: "group" })).toEqual({
-            ...lock,
             binlog_row_image: "NOBLOB",
         });
         expect(
             settingsOf({ replication: "group", settings: { binlog_row_image: "MINIMAL" } }),
-        ).toEqual({ ...lock, binlog_row_image: "MINIMAL" });
+        ).toEqual({ binlog_row_image: "MINIMAL" });
         expect(settingsOf({ addons: [] })).toBeUndefined();
     });
 
