@@ -48,7 +48,7 @@ test("the package has what programs need, and neither sources nor tests", () => 
     expect(packed).toContain(`${image}Dockerfile`);
     const built = packed.filter((path) => path.startsWith("dist/") && !path.startsWith(image));
     const kinds = new Set(built.map((path) => /((\.d)?\.)?\w+$/.exec(path)![0]));
-    expect([...kinds].sort()).toEqual([".d.ts", ".js", ".json", ".sh", ".sql", ".txt", "passwd"]);
+    expect([...kinds].sort()).toEqual([".d.ts", ".js", ".json", ".sh", ".txt", "passwd"]);
     expect(packed).toContain("dist/components/engines/mysql/pod/scripts/serve.sh");
     // @quorum-db/quorum/automation runs this file.
     expect(packed).toContain("dist/index.js");
