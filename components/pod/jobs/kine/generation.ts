@@ -27,9 +27,10 @@ type Row = Record<"newest" | "compacted" | "known", string | number> & { value: 
 
 /** `known` is a revision that was read before. If the table has lost it, it has no generation. */
 export async function stateOf(table: KineTable, sql: Sql, known = 0): Promise<State> {
-    const text = await table.identity(sql);
+    const { isReplica, text } = await table.identity(sql);
+    if (isReplica) throw new Error("the write Service leads to a replica");
     const [row] =
-        text === undefined
+        text === null
             ? []
             : await sql<Row>(`SELECT value, prev_revision AS compacted, (SELECT MAX(id) FROM kine) AS newest,
                 (SELECT COUNT(*) FROM kine WHERE id = ${known}) AS known FROM kine WHERE ${COMPACTION_ROW}`);

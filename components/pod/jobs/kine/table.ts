@@ -11,6 +11,14 @@ export interface Session {
     readonly close: () => void;
 }
 
+export interface Identity {
+    readonly isReplica: boolean | number;
+    readonly text: string | null;
+}
+
+/** The index by which the second of two writes to one object fails. It is the only unique one. */
+export const UNIQUE_INDEX = "kine_name_prev_revision_uindex";
+
 /** What an engine implements for Kine's table. */
 export interface KineTable {
     /**
@@ -29,10 +37,10 @@ export interface KineTable {
      */
     conversions(sql: Sql): Promise<string[]>;
     /**
-     * A text that changes when another server leads, when the server restarts or ends a session on request, and when the table is replaced.
-     * Undefined while the table is missing or incomplete. Rejects on a server that does not lead.
+     * `text` changes when another server leads, when the server restarts or ends a session on request, and when the table is replaced.
+     * It is null while the table is missing or incomplete.
      */
-    identity(sql: Sql): Promise<string | undefined>;
+    identity(sql: Sql): Promise<Identity>;
     /** Inserts a row without an object at this revision, after all running writes. Later rows get higher revisions. */
     skipTo(sql: Sql, revision: number): Promise<unknown>;
     /** Resolves when the statements with which Kine starts would not make writes wait. */

@@ -1,6 +1,13 @@
 // Kine's table on MySQL (k3s-io/kine, pkg/drivers/mysql).
 
-import { gapAt, INSERT, type KineTable, otherTypes } from "../../../../pod/jobs/kine/table";
+import {
+    gapAt,
+    type Identity,
+    INSERT,
+    type KineTable,
+    otherTypes,
+    UNIQUE_INDEX,
+} from "../../../../pod/jobs/kine/table";
 import { KINE_IDLE_SECONDS, type KineAccount } from "../../../../pod/plans";
 import type { Pod } from "../../../../pod/pod";
 import { type Network, SESSION } from "../connection";
@@ -36,7 +43,7 @@ const definitionOf = (name: string): string =>
 const INDEXES = {
     kine_name_id_index: "(name, id)",
     kine_id_deleted_index: "(id, deleted)",
-    kine_name_prev_revision_uindex: "(name, prev_revision)",
+    [UNIQUE_INDEX]: "(name, prev_revision)",
 };
 
 /**
@@ -58,7 +65,7 @@ const FACTS = `SELECT engine AS storage, EXISTS (SELECT 1 FROM information_schem
 
 /** `Uptime` and UNIX_TIMESTAMP() both count up to the statement's beginning, so their difference is constant. */
 const IDENTITY = `SELECT @@super_read_only AS isReplica, CONCAT(@@server_uuid, ' ', UNIX_TIMESTAMP() - variable_value, ' ',
-    (SELECT UNIX_TIMESTAMP(create_time) FROM information_schema.tables WHERE ${OWN})) AS identity
+    (SELECT UNIX_TIMESTAMP(create_time) FROM information_schema.tables WHERE ${OWN})) AS text
     FROM performance_schema.global_status WHERE variable_name = 'Uptime'`;
 
 const SETTINGS = `${SESSION}, wait_timeout=${KINE_IDLE_SECONDS}, sql_select_limit=18446744073709551615, sql_safe_updates=OFF, transaction_isolation='READ-COMMITTED'`;
@@ -103,7 +110,7 @@ export const kineTable = (
                 .filter(([name]) => !indexes.some((each) => each.name === name))
                 .map(
                     ([name, keys]) =>
-                        `ADD ${name.endsWith("uindex") ? "UNIQUE " : ""}INDEX ${quoteName(name)} ${keys}`,
+                        `ADD ${name === UNIQUE_INDEX ? "UNIQUE " : ""}INDEX ${quoteName(name)} ${keys}`,
                 ),
             ...(storage === "InnoDB" ? [] : ["ENGINE InnoDB"]),
         ];
@@ -113,10 +120,9 @@ export const kineTable = (
         ];
     },
     async identity(sql) {
-        const [row] = await sql<{ isReplica: number; identity: string | null }>(IDENTITY);
-        if (row!.isReplica) throw new Error("the write Service leads to a replica");
+        const { isReplica, text } = (await sql<Identity>(IDENTITY))[0]!;
         const [kills] = await sql<{ Value: string }>("SHOW GLOBAL STATUS LIKE 'Com_kill'");
-        return row!.identity === null ? undefined : `${row!.identity} ${kills!.Value}`;
+        return { isReplica, text: text && `${text} ${kills!.Value}` };
     },
     skipTo: (sql, revision) => sql(`${INSERT} VALUES (${revision}, ${gapAt(revision)})`),
 });

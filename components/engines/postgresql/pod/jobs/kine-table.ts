@@ -1,6 +1,13 @@
 // Kine's table on PostgreSQL (k3s-io/kine, pkg/drivers/pgsql).
 
-import { gapAt, INSERT, type KineTable, otherTypes } from "../../../../pod/jobs/kine/table";
+import {
+    gapAt,
+    type Identity,
+    INSERT,
+    type KineTable,
+    otherTypes,
+    UNIQUE_INDEX,
+} from "../../../../pod/jobs/kine/table";
 import { Refused } from "../../../../pod/log";
 import { KINE_IDLE_SECONDS, type KineAccount } from "../../../../pod/plans";
 import type { Pod } from "../../../../pod/pod";
@@ -25,7 +32,7 @@ const COLUMNS = {
  */
 const UNUSED = "(id) WHERE false";
 const INDEXES = {
-    kine_name_prev_revision_uindex: "(name, prev_revision)",
+    [UNIQUE_INDEX]: "(name, prev_revision)",
     kine_list_query_index: "(name, id DESC, deleted)",
     kine_name_index: UNUSED,
     kine_name_id_index: UNUSED,
@@ -56,7 +63,7 @@ const TYPES = `SELECT attname AS name, format_type(atttypid, atttypmod) || CASE 
 
 /** pg_dump adds the primary key after the rows and the sequence's value. */
 const IDENTITY = `SELECT pg_is_in_recovery() AS "isReplica", CASE WHEN EXISTS (SELECT FROM pg_index WHERE indrelid = to_regclass('kine') AND indisprimary)
-    THEN concat_ws(' ', pg_postmaster_start_time(), pg_relation_filenode(to_regclass('kine')), pg_stat_get_db_sessions_killed(oid)) END AS identity
+    THEN concat_ws(' ', pg_postmaster_start_time(), pg_relation_filenode(to_regclass('kine')), pg_stat_get_db_sessions_killed(oid)) END AS text
     FROM pg_database WHERE datname = current_database()`;
 
 /** Waits for a running VACUUM. Writes do not wait behind this lock, and an ordinary autovacuum gives way to it. */
@@ -119,17 +126,13 @@ export const kineTable = (
             ...(isLong ? [] : [`ALTER SEQUENCE ${sequence} AS bigint CACHE 1`]),
             ...lacking.map(
                 ([name, keys]) =>
-                    `DROP INDEX IF EXISTS ${name}; CREATE ${name.endsWith("uindex") ? "UNIQUE " : ""}INDEX ${name} ON kine ${keys}`,
+                    `DROP INDEX IF EXISTS ${name}; CREATE ${name === UNIQUE_INDEX ? "UNIQUE " : ""}INDEX ${name} ON kine ${keys}`,
             ),
         ];
         // Sent together, they are one transaction.
         return statements.length > 0 ? [AFTER_VACUUM, statements.join("; ")] : [];
     },
-    async identity(sql) {
-        const [row] = await sql<{ isReplica: boolean; identity: string | null }>(IDENTITY);
-        if (row!.isReplica) throw new Error("the write Service leads to a replica");
-        return row!.identity ?? undefined;
-    },
+    identity: async (sql) => (await sql<Identity>(IDENTITY))[0]!,
     async skipTo(sql, revision) {
         const id = inTurn(`setval(${SEQUENCE}, ${revision})`);
         await sql(`${INSERT} VALUES (${id}, ${gapAt(revision)})`);

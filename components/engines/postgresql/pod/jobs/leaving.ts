@@ -3,6 +3,7 @@
 // A member that leaves may be the only replica with the last writes. So it is *drained* first: the primary takes it out of its rule for
 // commits, and drops the earlier rule when the others have all writes.
 
+import { keepsClients } from "../../../../pod/jobs/members";
 import { restartPod } from "../../../../pod/jobs/procedure";
 import type { MembershipVerbs } from "../../../../pod/jobs/verbs";
 import { Refused } from "../../../../pod/log";
@@ -37,9 +38,7 @@ export const leavingVerbs = (cluster: Cluster): LeavingVerbs => ({
 
 /** Members that are planned again confirm writes again. */
 export async function stopDraining({ job }: Cluster): Promise<void> {
-    await job.changeRecord(({ draining }) => ({
-        draining: without(draining, ...job.plan.members),
-    }));
+    await job.changeRecord(keepsClients(job.plan.members));
 }
 
 /** Runs when all planned members have joined. Before that, a commit would need fewer copies than both the old and the new plan ask for. */
