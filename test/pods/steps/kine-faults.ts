@@ -35,8 +35,10 @@ const DIALECTS = {
         query: (text: string) => ["--root", "-NB", "--force", "kine", "--execute", text],
         endLists: `SELECT CONCAT('KILL ', id, ';') FROM performance_schema.processlist WHERE user = 'kine' AND info LIKE '%ORDER BY k.name%'`,
         endAll: "SELECT CONCAT('KILL ', id, ';') FROM performance_schema.processlist WHERE user = 'kine'",
-        dump: "MYSQL_PWD=$(cat /quorum/credentials/root-password) mysqldump -uroot -S /run/mysqld/mysqld.sock --single-transaction --set-gtid-purged=OFF --skip-triggers --hex-blob kine kine",
-        load: ["kine"],
+        dump: `echo 'CREATE DATABASE IF NOT EXISTS imported; USE imported;'
+            MYSQL_PWD=$(cat /quorum/credentials/root-password) mysqldump -uroot -S /run/mysqld/mysqld.sock --single-transaction --set-gtid-purged=OFF --skip-triggers --hex-blob kine kine &&
+            echo 'DROP TABLE IF EXISTS kine.kine; RENAME TABLE kine TO kine.kine; DROP DATABASE imported;'`,
+        load: [],
     },
 };
 
