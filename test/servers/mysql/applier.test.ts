@@ -125,14 +125,15 @@ describe.each([
         if (hasPatterns) {
             expect(grants.filter((grant) => !/^GRANT ALL PRIVILEGES ON `[^`]+`\.\*/.test(grant)))
                 .toMatchInlineSnapshot(`
-              [
-                "GRANT PROCESS, REPLICATION SLAVE, REPLICATION CLIENT, CREATE USER ON *.* TO \`quorum_admin\`@\`%\` WITH GRANT OPTION",
-                "GRANT ALLOW_NONEXISTENT_DEFINER,CONNECTION_ADMIN,FLUSH_PRIVILEGES,REPLICATION_APPLIER,ROLE_ADMIN,SERVICE_CONNECTION_ADMIN,SET_ANY_DEFINER,TRANSACTION_GTID_TAG ON *.* TO \`quorum_admin\`@\`%\`",
-                "GRANT FLUSH_TABLES,XA_RECOVER_ADMIN ON *.* TO \`quorum_admin\`@\`%\` WITH GRANT OPTION",
-                "GRANT SELECT, INSERT, UPDATE, DELETE, CREATE, DROP ON \`quorum\`.* TO \`quorum_admin\`@\`%\`",
-                "GRANT SELECT ON \`performance_schema\`.* TO \`quorum_admin\`@\`%\` WITH GRANT OPTION",
-              ]
-            `);
+                  [
+                    "GRANT PROCESS, REPLICATION SLAVE, REPLICATION CLIENT, CREATE USER ON *.* TO \`quorum_admin\`@\`%\` WITH GRANT OPTION",
+                    "GRANT ALLOW_NONEXISTENT_DEFINER,CONNECTION_ADMIN,FLUSH_PRIVILEGES,REPLICATION_APPLIER,ROLE_ADMIN,SERVICE_CONNECTION_ADMIN,SET_ANY_DEFINER,TRANSACTION_GTID_TAG ON *.* TO \`quorum_admin\`@\`%\`",
+                    "GRANT FLUSH_TABLES,XA_RECOVER_ADMIN ON *.* TO \`quorum_admin\`@\`%\` WITH GRANT OPTION",
+                    "GRANT SELECT, INSERT, UPDATE, DELETE, CREATE, DROP ON \`quorum\`.* TO \`quorum_admin\`@\`%\`",
+                    "GRANT SELECT ON \`performance_schema\`.* TO \`quorum_admin\`@\`%\` WITH GRANT OPTION",
+                    "GRANT \`quorum_objects\`@\`%\` TO \`quorum_admin\`@\`%\`",
+                  ]
+                `);
         } else expect(grants.join()).toMatch(/REVOKE SELECT, .* ON `mysql`\.\*/);
     });
 
@@ -188,6 +189,18 @@ describe.each([
             GRANT SELECT (n) ON v TO reader; GRANT ALL ON FUNCTION f TO reader; REVOKE EXECUTE ON FUNCTION f FROM reader`;
         succeeded(await members.primary.admin("--execute", statements));
         expect(await outcome()).toBe("applied");
+    });
+
+    test("rows of these tables are applied with every row image", async () => {
+        for (const image of ["NOBLOB", "MINIMAL", "FULL"]) {
+            await members.replicas[0]!.run(
+                `STOP REPLICA; SET GLOBAL binlog_row_image = ${image}; START REPLICA`,
+            );
+            await members.primary.run(
+                "INSERT INTO app.keyless VALUES (1); UPDATE app.keyless SET n = n + 1",
+            );
+            expect(await outcome(), image).toBe("applied");
+        }
     });
 
     test("the administrator is refused on the primary what the replica would refuse", async () => {

@@ -14,6 +14,9 @@ export const FOR_MACHINES =
 /** The account of the members' applier, and of `quorum sql --admin` (applier.ts). */
 export const ADMIN_USER = "quorum_admin";
 
+/** The role through which that account has privileges on single tables and routines (object-grants.ts). */
+export const OBJECTS_ROLE = "quorum_objects";
+
 /** For a remedy that the administrator's account may not run. */
 export const AS_ROOT = "with all privileges (docs/engines/mysql-accounts.md)";
 

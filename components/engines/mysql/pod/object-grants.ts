@@ -1,9 +1,12 @@
 // GRANT and REVOKE on a table or routine of the session's default database. For these statements an applier's privileges on databases do
 // not count [seen: 9.7.4], and no privilege lets the primary refuse only them. So the applier also gets privileges on the objects
 // themselves, outside of the log. It gains nothing by that: it has the same privileges on their databases.
+//
+// They belong to a role. If the account itself has privileges on a table, and `binlog_row_image` is not FULL, the applier asks for
+// privileges on each column, and refuses every row (sql/auth/sql_security_ctx.cc, has_column_access) [seen: 9.7.4].
 
-import { ADMIN_USER } from "./accounts";
-import { PROTECTED } from "./applier";
+import { OBJECTS_ROLE } from "./accounts";
+import { APPLIER_ACCOUNT, PROTECTED } from "./applier";
 import { type Servers, WRITE_SERVICE } from "./servers";
 import { hexString, type Sql } from "./sql";
 import { onThisServer } from "./statements";
@@ -22,8 +25,8 @@ const IS_OPEN = `CONVERT(db USING utf8mb3) COLLATE utf8mb3_general_ci
 
 /** Queries for the objects on which the applier has privileges, or another account. */
 const granted = (relation: "=" | "<>"): string[] => [
-    `SELECT db, table_name AS name, 'TABLE' AS kind FROM mysql.tables_priv WHERE user ${relation} '${ADMIN_USER}'`,
-    `SELECT db, routine_name AS name, routine_type AS kind FROM mysql.procs_priv WHERE user ${relation} '${ADMIN_USER}'`,
+    `SELECT db, table_name AS name, 'TABLE' AS kind FROM mysql.tables_priv WHERE user ${relation} '${OBJECTS_ROLE}'`,
+    `SELECT db, routine_name AS name, routine_type AS kind FROM mysql.procs_priv WHERE user ${relation} '${OBJECTS_ROLE}'`,
 ];
 const EXISTING = [
     "SELECT table_schema AS db, table_name AS name, 'TABLE' AS kind FROM information_schema.tables",
@@ -36,14 +39,24 @@ const ON_TABLES =
 /** Gives the applier its privileges on the objects of a query. They count after FLUSH PRIVILEGES. */
 const grantsOn = (query: string): string[] => [
     `INSERT IGNORE INTO mysql.tables_priv (host, user, db, table_name, table_priv)
-        SELECT '%', '${ADMIN_USER}', db, name, '${ON_TABLES}' FROM (${query}) objects WHERE kind = 'TABLE' AND ${IS_OPEN}`,
+        SELECT '%', '${OBJECTS_ROLE}', db, name, '${ON_TABLES}' FROM (${query}) objects WHERE kind = 'TABLE' AND ${IS_OPEN}`,
     `INSERT IGNORE INTO mysql.procs_priv (host, user, db, routine_name, routine_type, proc_priv)
-        SELECT '%', '${ADMIN_USER}', db, name, kind, 'Execute,Alter Routine,Grant' FROM (${query}) objects
+        SELECT '%', '${OBJECTS_ROLE}', db, name, kind, 'Execute,Alter Routine,Grant' FROM (${query}) objects
         WHERE kind IN ('PROCEDURE', 'FUNCTION') AND ${IS_OPEN}`,
 ];
 
+const WITH_ROLE = [
+    `CREATE ROLE IF NOT EXISTS ${OBJECTS_ROLE}`,
+    `GRANT ${OBJECTS_ROLE} TO ${APPLIER_ACCOUNT}`,
+    `SET DEFAULT ROLE ${OBJECTS_ROLE} TO ${APPLIER_ACCOUNT}`,
+];
+
 /** For the start of a server: all objects that it knows. Only a statement about a newer one can stop its applier. */
-export const onKnownObjects = (): string[] => [...granted("<>"), ...EXISTING].flatMap(grantsOn);
+export const onKnownObjects = (): string[] => [
+    ...WITH_ROLE,
+    `REVOKE ALL PRIVILEGES, GRANT OPTION FROM ${OBJECTS_ROLE}`,
+    ...[...granted("<>"), ...EXISTING].flatMap(grantsOn),
+];
 
 /** The statements for a running server. */
 export function onObjects(objects: readonly DatabaseObject[]): string[] {
@@ -51,7 +64,7 @@ export function onObjects(objects: readonly DatabaseObject[]): string[] {
         (key) => `${key} CHAR(64) CHARACTER SET utf8mb4 PATH '$.${key}'`,
     );
     const list = `JSON_TABLE(${hexString(JSON.stringify(objects))}, '$[*]' COLUMNS (${columns.join()}))`;
-    return [...grantsOn(`SELECT * FROM ${list} list`), "FLUSH LOCAL PRIVILEGES"];
+    return [...WITH_ROLE, ...grantsOn(`SELECT * FROM ${list} list`), "FLUSH LOCAL PRIVILEGES"];
 }
 
 async function objectsOf(sql: Sql, queries: readonly string[]): Promise<DatabaseObject[]> {

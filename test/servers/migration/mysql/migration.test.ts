@@ -236,6 +236,6 @@ test("accounts keep their passwords and their rights on the database, and have n
     // root@localhost has defined it.
     expect(await as("owner", "SELECT who()")).toEqual([["shop@%"]]);
     expect(await move.ask("new", "SELECT user FROM mysql.user WHERE user LIKE 'quorum_%'")).toEqual(
-        [["quorum_admin"]],
+        [["quorum_admin"], ["quorum_objects"]],
     );
 });

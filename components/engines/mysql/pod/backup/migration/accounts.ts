@@ -2,7 +2,7 @@
 // The statements are built from the values in the grant tables: no statement of the old server runs with the right to grant.
 
 import { hash } from "node:crypto";
-import { ADMIN_USER } from "../../accounts";
+import { ADMIN_USER, OBJECTS_ROLE } from "../../accounts";
 import { PRIVILEGES as ON_DATABASES } from "../../applier";
 import { quoteName, quoteString } from "../../sql";
 import { type Session, tolerating } from "./session";
@@ -10,7 +10,7 @@ import { type Session, tolerating } from "./session";
 /** The users of the server itself and of cloud providers. */
 const PROVIDED = /^(mysql\..*|rds(admin|repladmin.*|proxyadmin|_superuser_role)|cloudsql.*)$/s;
 /** The users that a new cluster has. An anonymous one could hide them. */
-const RESERVED = /^(|root|quorum|quorum_(admin|origin|visitor)|replication|clone|kine)$/;
+const RESERVED = /^(|root|quorum|quorum_(admin|objects|origin|visitor)|replication|clone|kine)$/;
 
 /**
  * The application's user takes the place of all accounts with its name. One with another host would hide it from that network, and
@@ -199,7 +199,9 @@ async function addObjectRights(session: Session, accounts: Accounts): Promise<vo
         `routine_type, LOWER(routine_name), '', proc_priv FROM mysql.procs_priv WHERE db = ${database}`,
     ];
     for (const query of queries) {
-        const rows = await session.rows(`SELECT user, host, ${query} AND user <> '${ADMIN_USER}'`);
+        const rows = await session.rows(
+            `SELECT user, host, ${query} AND user NOT IN ('${ADMIN_USER}', '${OBJECTS_ROLE}')`,
+        );
         for (const [user, host, type, object, column, list] of rows) {
             const kind = ["FUNCTION", "PROCEDURE"].find((each) => each === type) ?? "TABLE";
             accounts.get(accountOf(user!, host!))?.rights.push({
