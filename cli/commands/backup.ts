@@ -8,8 +8,8 @@ import { awaitPod, type Job, podsOf, startJob } from "../jobs";
 import type { Kubernetes } from "../kubernetes";
 import { mergedLines, sourcesOf } from "../logs";
 import { clause, kubectl } from "../status/remedies";
-import { descriptionOf } from "../status/reports";
-import { conditionOf, readReports } from "../status/snapshot";
+
+import { conditionOf } from "../status/snapshot";
 import { table, type Terminal } from "../terminal";
 import { readStatus } from "./status";
 
@@ -23,11 +23,8 @@ export async function runBackup(
     const noun = kind === "base" ? "backup" : "verification";
     const job = await startJob(kubernetes, cluster, backupNames(cluster.name)[kind]);
     if (!job) {
-        const description = descriptionOf({ reports: await readReports(kubernetes, cluster) });
         throw new Failure(
-            description?.lacksBackup
-                ? `Quorum cannot back ${description.title} up. Export the data with the engine's own tools.`
-                : `${cluster.name} has no backups. Set up the add-on backup: docs/backup.md.`,
+            `${cluster.name} has no backups. Set up the add-on backup: docs/backup.md.`,
         );
     }
     print(`Job ${job.metadata.name} runs the ${noun}. It goes on if you stop this command.`);

@@ -80,7 +80,7 @@ const DESCRIPTION: z.ZodType<Description> = z.object({
         z.object({ name, role: name, zone: text, isRemote: z.boolean(), podHash: name.optional() }),
     ),
     disks: z.object({ canGrow: z.boolean(), isBoundAtOnce: z.boolean() }),
-    lacksBackup: z.literal(true).optional(),
+
     backup: z
         .object({
             hasDumps: z.boolean(),

@@ -37,17 +37,6 @@ function guarded<Key extends keyof Status>(
 
 export function backupOf(situation: Situation): Section<"backup"> {
     const { description, backup, reached, now } = situation;
-    if (description?.lacksBackup) {
-        return {
-            ...NONE,
-            backup: [
-                [
-                    "Backups",
-                    `none: Quorum cannot back ${description.title} up (docs/backup.md has the way by hand)`,
-                ],
-            ],
-        };
-    }
     if (!description?.backup) return NONE;
     if (!backup) {
         const problem = {

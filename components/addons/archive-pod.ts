@@ -191,10 +191,10 @@ export function archiveContainers(
     role: Role,
     task: Omit<Task, "cluster">,
 ): Record<"own" | "tools", ContainerPlan> {
-    const { dumps } = engine.backup!;
+    const { dumps } = engine.backup;
     // A verification opens data that nobody has checked, so it gets no key of the members. CockroachDB's only asks the running cluster.
     const isApart = role === "verify" && !dumps?.isDirect;
-    const tools = { ...engine.backup!.tools(facts), ...(isApart && { certificates: false }) };
+    const tools = { ...engine.backup.tools(facts), ...(isApart && { certificates: false }) };
     const scratch = { run: FOLDERS.run };
     return {
         own: {
@@ -232,7 +232,7 @@ const toolsContainer = (
     ...mounting(container(cluster, plan), mounts),
     resources: resources(
         cluster.spec,
-        cluster.engine.backup!.requests,
+        cluster.engine.backup.requests,
         cluster.spec.resources.memory,
     ),
 });

@@ -11,7 +11,7 @@ import { type ArchivePod, archivePod, type ArchivePods, LONGEST_SECONDS } from "
 
 /** The disk of a base, a verification or the load of a dump. Kubernetes creates it with the pod, and deletes it with the pod. */
 export function scratchOf({ engine, spec, facts }: Cluster): NonNullable<ArchivePod["work"]> {
-    if (engine.backup?.dumps?.isDirect) return { emptyDir: {} };
+    if (engine.backup.dumps?.isDirect) return { emptyDir: {} };
     const { storage } = spec;
     const members =
         storage.provisioner === undefined ? storage.className : objectNames(spec).storageClass;

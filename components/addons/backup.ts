@@ -97,7 +97,7 @@ function registerBackup(
 /** The pod that always runs, and keeps the status. */
 function permanentPodOf({ spec, engine }: Cluster): { name: string; pod: ArchivePod } {
     const names = backupNames(spec.name);
-    return engine.backup!.dumps
+    return engine.backup.dumps
         ? { name: names.watcher, pod: { role: "watch" } }
         : { name: names.receiver, pod: { role: "receive", work: { emptyDir: {} } } };
 }

@@ -37,7 +37,7 @@ export function registerOrigin(
 ): Origin | undefined {
     const origin = originOf(cluster.spec, cluster.facts.members);
     const isFormed = Boolean(found?.record?.clusterId);
-    const hasData = found?.reached !== undefined || (isFormed && !cluster.engine.backup?.dumps);
+    const hasData = found?.reached !== undefined || (isFormed && !cluster.engine.backup.dumps);
     return origin && !hasData ? new Origin(cluster, origin, args) : undefined;
 }
 
@@ -53,7 +53,7 @@ class Origin extends pulumi.ComponentResource {
         const name = `${database.spec.name}-${COMPONENT}`;
         super("quorum:index:Origin", database.named(name), {}, { parent: database.parent });
         const cluster = database.below(this);
-        const { dumps } = cluster.engine.backup!;
+        const { dumps } = cluster.engine.backup;
         const pods = registerPods(cluster, origin, record);
         const pod: ArchivePod = dumps ? { role: "find" } : onFirstDisk(cluster);
         this.first = registerArchiveJob(pods, name, pod, connection);
@@ -73,10 +73,10 @@ function registerPods(
     record: ArchivePods["record"],
 ): ArchivePods {
     const metadata = cluster.metadata(originStatus(cluster.spec).name, COMPONENT);
-    const status = cluster.engine.backup!.dumps ? [registerStatus(cluster, metadata)] : [];
+    const status = cluster.engine.backup.dumps ? [registerStatus(cluster, metadata)] : [];
     const { primary } = cluster.facts;
     // While a dump is loaded, the members' agents enlarge the disks.
-    const grows = cluster.spec.storage.maxSize !== undefined && !cluster.engine.backup!.dumps;
+    const grows = cluster.spec.storage.maxSize !== undefined && !cluster.engine.backup.dumps;
     const account = registerAccount(cluster, metadata, [
         ...(grows ? [growthAccess(primary)] : []),
         ...clientAccess(cluster.spec),

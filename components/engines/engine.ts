@@ -457,8 +457,7 @@ export interface Engine {
     readonly jobAccess?: (facts: JobFacts) => readonly AccessRule[];
     /** The clients' protocol. The password of the application's user is the Secret's key `app-password`. */
     readonly protocol: Protocol;
-    /** Left out when Quorum cannot back the engine up. Then the add-on and `origin` are refused, and docs/backup.md says why. */
-    readonly backup?: BackupPart;
+    readonly backup: BackupPart;
     /** Left out when no change can be rehearsed. */
     readonly rehearsal?: RehearsalPart;
     /** Left out when the engine cannot serve Kine. Then the add-on is refused. */

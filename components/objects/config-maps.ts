@@ -74,9 +74,9 @@ function descriptionOf({ engine, facts, files }: Cluster): Description {
             podHash: files.pods[name],
         })),
         disks: { canGrow: cannotGrow === undefined, isBoundAtOnce: bindsAtOnce },
-        lacksBackup: engine.backup ? undefined : true,
+
         backup: backup && {
-            hasDumps: engine.backup?.dumps !== undefined,
+            hasDumps: engine.backup.dumps !== undefined,
             periods: periodsOf(backup),
         },
         migration: origin?.server && { host: origin.server.host, database, clusterDomain },

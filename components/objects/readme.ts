@@ -51,7 +51,7 @@ export function readmeOf({ engine, spec }: Cluster, parts: ReadmeParts): string 
         "## Backups",
         spec.backup && archive !== undefined
             ? `The archive is \`${archive}\`. Backups start on the schedule \`${spec.backup.schedule}\` (UTC), and are kept for ${spec.backup.keepDays} days.`
-            : `**This database has no backups.** ${engine.backup ? "The add-on `backup` takes them." : `Quorum cannot back ${engine.title} up.`}`,
+            : "**This database has no backups.** The add-on `backup` takes them.",
         "## Cost",
         cost
             ? cost.total

@@ -30,8 +30,6 @@ export interface Description {
     readonly members: readonly DescribedMember[];
     /** `isBoundAtOnce`: Quorum creates each volume for its claim. */
     readonly disks: { readonly canGrow: boolean; readonly isBoundAtOnce: boolean };
-    /** Set if Quorum cannot back the engine up. */
-    readonly lacksBackup?: true | undefined;
     /** With the add-on backup. `periods`: the longest times between two of its scheduled jobs, in seconds. */
     readonly backup?:
         | {

@@ -1,7 +1,7 @@
 // The users and databases that a specification asks for, beside the application's own. Pure.
 
 import { ACCESS_LEVELS, OWN_PREFIX } from "../specification/rights";
-import type { ClusterSpec } from "../specification/spec";
+import type { ClusterSpec, EngineName } from "../specification/spec";
 
 /** An entry of `users`, with its name. */
 export type User = NonNullable<ClusterSpec["users"]>[string] & { readonly name: string };
@@ -15,6 +15,9 @@ const listed = <T>(entries: Readonly<Record<string, T>>) =>
 /** The user of the engine's exporters. It may only read statistics. */
 export const MONITOR_USER = `${OWN_PREFIX}monitor`;
 
+/** The engines that have an exporter. */
+export const EXPORTED: readonly EngineName[] = ["mysql", "postgresql", "mongodb"];
+
 /** Whether the add-on monitoring may run exporters. A migration copies the old server's users, so Quorum adds none during it. */
 export const allowsExporters = ({ monitoring, origin }: ClusterSpec): boolean =>
     monitoring !== undefined && origin?.server === undefined;
@@ -23,18 +26,24 @@ export const allowsExporters = ({ monitoring, origin }: ClusterSpec): boolean =>
 export const usersOf = (spec: ClusterSpec): User[] =>
     listed({
         ...spec.users,
-        ...(allowsExporters(spec) && {
-            [MONITOR_USER]: { access: {}, rights: ["monitor" as const], namespaces: [] },
-        }),
+        ...(allowsExporters(spec) &&
+            EXPORTED.includes(spec.engine) && {
+                [MONITOR_USER]: { access: {}, rights: ["monitor" as const], namespaces: [] },
+            }),
     });
 
-/** The application's database, and those of `databases`. */
-export const databaseNames = ({ database, databases }: ClusterSpec): string[] =>
-    Object.keys({ [database]: {}, ...databases });
+/** The application's databases, and those of `databases`. */
+const allDatabases = ({ database, timeSeriesDatabase: series, databases }: ClusterSpec) => ({
+    [database]: { extensions: [] },
+    ...(series && { [series]: { extensions: [] } }),
+    ...databases,
+});
 
-/** The databases to which users can have access. Without `users` and `databases` there are none, and the application's stays as it is. */
-export const databasesOf = ({ database, databases, users }: ClusterSpec) =>
-    (databases ?? users) ? listed({ [database]: { extensions: [] }, ...databases }) : [];
+export const databaseNames = (spec: ClusterSpec): string[] => Object.keys(allDatabases(spec));
+
+/** The databases to which users can have access. Without `users` and `databases` there are none, and the application's stay as they are. */
+export const databasesOf = (spec: ClusterSpec) =>
+    (spec.databases ?? spec.users) ? listed(allDatabases(spec)) : [];
 
 /** The database in a user's binding: the first one with its highest access. `undefined` if it has no access. */
 export const mainDatabase = ({ access }: User): string | undefined =>

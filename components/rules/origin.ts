@@ -10,7 +10,7 @@ import { type ServerOrigin, urlOf } from "../pod/backup/task";
 import { formatDuration, formatTime, now, parseTime } from "../pod/backup/time";
 import { engineOf } from "../engines";
 import type { Engine } from "../engines/engine";
-import { noBackup, SHARED_KEYS } from "./addons/backup";
+import { SHARED_KEYS } from "./addons/backup";
 import { changeOf, type Circumstances, type Finding, found, type Rule, type Side } from "./rule";
 
 const KINDS = ["archive", "cluster", "server"];
@@ -65,7 +65,7 @@ export function originProblems(spec: CompleteSpec, engine: Engine): Problem[] {
     const origin = originOf(spec);
     if (!origin) return [];
     const refuse = (reason: string) => [{ path: "origin", value: spec.origin, reason }];
-    if (!engine.backup) return refuse(noBackup(engine));
+
     const { dumps, followsServers } = engine.backup;
     if (origin.from === "server" ? !followsServers : origin.from === "cluster" && dumps) {
         const engines =
@@ -140,7 +140,7 @@ export function beginningOf(spec: CompleteSpec): string[] {
         ];
     }
     const time = origin.time === undefined ? undefined : parseTime(origin.time);
-    const dumps = engineOf(spec.engine).backup?.dumps;
+    const dumps = engineOf(spec.engine).backup.dumps;
     if (dumps) {
         const which =
             time === undefined
@@ -221,7 +221,7 @@ export const originRule: Rule = (old, wanted, circumstances) => {
         return followingFindings(old, wanted, circumstances);
     const change = { path: "origin", old: old.origin, new: wanted.origin };
     // A dump is loaded after the cluster is formed. Until an update completes, the load may have failed halfway.
-    const isLoading = isFormed && !isReached && old.origin && wanted.definition.backup?.dumps;
+    const isLoading = isFormed && !isReached && old.origin && wanted.definition.backup.dumps;
     if (!wanted.origin) {
         const reason =
             "the first update has not completed, so the cluster may have only a part of the dump: keep the key, and run pulumi up again.";

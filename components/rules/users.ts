@@ -118,7 +118,11 @@ function userProblems(
     }
     const known = engine.choices.users!.rights;
     if (rights.some((right) => !known.includes(right))) {
-        refuse(".rights", rights, `${engine.title} has only ${list(known)}`);
+        refuse(
+            ".rights",
+            rights,
+            `${engine.title} has ${known.length > 0 ? `only ${list(known)}` : "no such rights: remove the key"}`,
+        );
     }
     if (namespaces.some((each) => each.startsWith("kube-"))) {
         refuse(".namespaces", namespaces, "names a namespace of Kubernetes itself: take it out");

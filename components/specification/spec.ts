@@ -375,14 +375,14 @@ export const specSchema = z.strictObject({
     privileged: z.boolean().default(false),
     /** The licence, for engines that have one (CockroachDB). Without it, the vendor's free terms apply. */
     licence: licenceSchema.optional(),
-    /** The passwords of the cluster's accounts, for engines that can change them while they run (MySQL, PostgreSQL, MongoDB). */
+    /** The passwords of the cluster's accounts, for engines that can change them while they run (MySQL, PostgreSQL, MongoDB, KaiwuDB). */
     credentials: credentialsSchema.optional(),
     /** How many members may be down at once. Upgrades and the disruption budget observe this limit. */
     maxUnavailable: z.int("must be a whole number").min(1, "must be at least 1").default(1),
     /** Name of the application's database and of its user. */
     database: databaseName.default("app"),
     /**
-     * Further databases by name, for MySQL, PostgreSQL and MongoDB. An entry with the name of `database` gives that one extensions. A
+     * Further databases by name, for MySQL, PostgreSQL, MongoDB and KaiwuDB. An entry with the name of `database` gives that one extensions. A
      * database that is taken out is never dropped: it stays with its data.
      *
      * @default none
@@ -390,7 +390,7 @@ export const specSchema = z.strictObject({
      */
     databases: databasesSchema.optional(),
     /**
-     * Further users by name, for MySQL, PostgreSQL and MongoDB. Each gets a generated password, a Secret and an output. An account that
+     * Further users by name, for MySQL, PostgreSQL, MongoDB and KaiwuDB. Each gets a generated password, a Secret and an output. An account that
      * exists already is taken over: it gets that password, and only these rights. A user that is taken out is locked, and its tables stay.
      *
      * @default none
@@ -425,7 +425,7 @@ export const specSchema = z.strictObject({
         .default(1800),
     /**
      * What runs beside the database. `backup`: archives the data in an object store, so that a new cluster can start
-     * from it (`origin`); not for KaiwuDB. `kine`: an etcd endpoint for a Kubernetes control plane, with its data in a separate
+     * from it (`origin`). `kine`: an etcd endpoint for a Kubernetes control plane, with its data in a separate
      * database of this cluster. Removing the add-on stops Kine and keeps that database. `pooler`: PgBouncer in front of
      * PostgreSQL. During a planned switchover, its clients keep their connections and lose no transaction. `monitoring`: objects for
      * your Prometheus and Grafana, with alerts, a dashboard and the engine's exporter.

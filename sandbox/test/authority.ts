@@ -21,6 +21,10 @@ export class Authority {
 
     /** Writes certificate and key into one file. The names are in openssl's form: `DNS:localhost`. */
     public issue(name: string, ...names: string[]): string {
+        return this.issueTo("orders", name, ...names);
+    }
+
+    public issueTo(commonName: string, name: string, ...names: string[]): string {
         const [key, request, pair] = ["key", "csr", "pem"].map((end) =>
             this.file(`${name}.${end}`),
         );
@@ -29,7 +33,16 @@ export class Authority {
             extensions,
             `extendedKeyUsage=serverAuth,clientAuth\nsubjectAltName=${names.join(",")}\n`,
         );
-        openssl("req", ...KEY, "-subj", "/O=quorum/CN=orders", "-keyout", key!, "-out", request!);
+        openssl(
+            "req",
+            ...KEY,
+            "-subj",
+            `/O=quorum/CN=${commonName}`,
+            "-keyout",
+            key!,
+            "-out",
+            request!,
+        );
         const { stdout } = openssl(
             ...["x509", "-req", "-in", request!, "-days", "2", "-extfile", extensions],
             ...["-CA", this.file("ca.crt"), "-CAkey", this.file("ca.key"), "-set_serial", "1"],

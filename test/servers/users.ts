@@ -26,8 +26,8 @@ export interface Dialect {
     readonly write: (table: string) => readonly Statement[];
     /** A change of a table that only an owner may make. It can be made again. */
     readonly alter: (table: string) => Statement;
-    /** Reads statistics of the whole server. */
-    readonly monitor: Statement;
+    /** Reads statistics of the whole server. Left out if the engine lacks that right. */
+    readonly monitor?: Statement;
     /** What no user may do, by its database `billing` or any other. */
     readonly forbidden: (user: string) => readonly Statement[];
     /** The administrator's statements that create the user `reports` with all rights and the password {@link BY_HAND}. */
@@ -70,6 +70,16 @@ interface Config {
 }
 
 const CONFIG = { databases: { billing: {}, our_archive: {} }, users: USERS };
+
+/** For an engine without rights on the whole server: access to a further database takes their place. */
+function withoutRights({ users, databases, ...rest }: Config): Config {
+    if (!users) return { databases, ...rest };
+    const changed = Object.entries(users).map(
+        ([name, { access, rights }]) =>
+            [name, { access: { ...access, ...(rights && { spare: "read" }) } }] as const,
+    );
+    return { ...rest, databases: { ...databases, spare: {} }, users: Object.fromEntries(changed) };
+}
 
 /** A server, and the jobs that updates would run on it. */
 export class Scene {
@@ -177,8 +187,14 @@ export class Scene {
     }
 
     private specOf(config: Config) {
-        const keys = JSON.parse(JSON.stringify(config)) as object;
-        return given(this.cluster.engine).spec({ replicas: 1, zones: ["a"], ...keys });
+        const keys = JSON.parse(
+            JSON.stringify(this.dialect.monitor ? config : withoutRights(config)),
+        ) as object;
+        return given(this.cluster.engine).spec({
+            replicas: this.cluster.spec.replicas,
+            zones: ["a"],
+            ...keys,
+        });
     }
 
     private job(name: "users" | "user-passwords", config: Config): Promise<Ending> {
@@ -217,17 +233,14 @@ export function testUsers(dialect: Dialect, more: (scene: Scene) => void): Scene
     test("no user gains a right, and an account that was taken over has lost its password", async () => {
         for (const user of ["billing", "shop", "reports"]) {
             const session = await logIn(scene.login(user), "billing");
-            for (const statement of [dialect.monitor, ...dialect.forbidden(user)]) {
+            for (const statement of [dialect.monitor ?? [], dialect.forbidden(user)].flat()) {
                 const what = `${user}: ${JSON.stringify(statement)}`;
                 expect(await isAllowed(session.run(statement)), what).toBe(false);
             }
             await session.close();
         }
-        await scene.run(
-            "stat_reader",
-            dialect.engine.choices.users!.emptyDatabase,
-            dialect.monitor,
-        );
+        const { emptyDatabase } = dialect.engine.choices.users!;
+        if (dialect.monitor) await scene.run("stat_reader", emptyDatabase, dialect.monitor);
         expect(await mayLogIn({ ...scene.login("reports"), password: BY_HAND }, "app")).toBe(false);
     });
 

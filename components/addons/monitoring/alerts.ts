@@ -226,7 +226,7 @@ function backupAlerts(series: Series, spec: CompleteSpec, engine: Engine): Alert
             summary: "the backup does not answer Prometheus, so it may have stopped",
         },
         QuorumBackupBehind: isOn &&
-            !engine.backup?.dumps && {
+            !engine.backup.dumps && {
                 severity: "critical",
                 minutes: RESTART_MINUTES,
                 expr: `time() - ${value("quorum_backup_recovery_point_timestamp_seconds")} > ${PATIENCE / SECOND}`,

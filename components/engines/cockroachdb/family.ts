@@ -37,6 +37,7 @@ export interface Kin extends Pick<
     | "validate"
     | "choices"
     | "backup"
+    | "driver"
     | "folder"
 > {
     /** The memory that the vendor recommends. */
@@ -203,7 +204,8 @@ export function familyEngine(kin: Kin): Engine {
         folder: kin.folder,
         member: (facts, self) => member(kin, facts, self),
         client: () => ({ certificates: true, credentials: true, scratch: { tmp: "/tmp" } }),
-        ...(kin.backup && { backup: kin.backup }),
+        backup: kin.backup,
+        ...(kin.driver && { driver: kin.driver }),
         membership: (facts) => membership(kin, facts),
         protocol: {
             name: "postgresql",

@@ -109,6 +109,18 @@ export const kaiwudb = familyEngine({
     choices: {
         timeSeriesDatabase: true,
         privileged: "the vendor runs its image as root and privileged",
+        users: { rights: [], emptyDatabase: "defaultdb", job: () => ({ own: {} }) },
+        databases: { hasExtensions: false },
+        credentials: {
+            job: () => ({ own: {} }),
+            effect: "connections go on, and new ones need the new password at once",
+        },
+    },
+    driver: "pg",
+    backup: {
+        tools: () => ({ certificates: true, scratch: { tmp: "/tmp" } }),
+        requests: { cpu: "10m", memory: "64Mi" },
+        dumps: { means: "a copy of all databases by SQL" },
     },
     upgradeRefusal,
     validate,

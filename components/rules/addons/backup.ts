@@ -55,15 +55,7 @@ function problems(input: unknown, isNamed: boolean): Problem[] {
     });
 }
 
-/** Why an engine has neither the add-on nor an origin. */
-export const noBackup = ({ title }: Engine): string =>
-    `is not available for ${title}: its export is incomplete, and can fail without an error. docs/backup.md has the way by hand`;
-
 function engineProblems(spec: CompleteSpec, engine: Engine): Problem[] {
-    if (!engine.backup) {
-        const path = `addons.${spec.addons.indexOf("backup")}`;
-        return [{ path, value: "backup", reason: noBackup(engine) }];
-    }
     const value = spec.backup?.verify.query;
     const reason = `is not available for ${engine.title}, whose verification runs no query: remove it`;
     return engine.backup.dumps && value !== undefined
@@ -73,14 +65,14 @@ function engineProblems(spec: CompleteSpec, engine: Engine): Problem[] {
 
 /** The word for a copy of all data. */
 const copyOf = ({ engine }: Pick<CompleteSpec, "engine">): string =>
-    engineOf(engine).backup?.dumps ? "dump" : "base backup";
+    engineOf(engine).backup.dumps ? "dump" : "base backup";
 
 export const SHARED_KEYS =
     "The members use the store by themselves, so they get its keys: use keys that reach only this prefix.";
 
 /** What an archive of dumps is good for, for preview; empty for an engine whose log is archived. */
 export function dumpsOf({ engine, backup, name }: CompleteSpec): string[] {
-    const dumps = engineOf(engine).backup?.dumps;
+    const dumps = engineOf(engine).backup.dumps;
     if (!backup || !dumps) return [];
     const period = formatDuration(periodOf(backup.schedule)! * SECOND);
     const text =
@@ -95,7 +87,7 @@ export function encryptionOf({ engine, backup }: CompleteSpec): string[] {
     const { secret } = backup.store;
     const clear =
         "Quorum stores the archive unencrypted, so whoever can read the bucket has all data";
-    if (engineOf(engine).backup?.dumps?.isDirect) return [`${clear}.`];
+    if (engineOf(engine).backup.dumps?.isDirect) return [`${clear}.`];
     return [
         secret === undefined
             ? `${clear}. To encrypt it, name a Secret with ${ENCRYPTION_KEY} in quorum:backup.store.secret before the first backup.`

@@ -102,7 +102,7 @@ export const backupSchema = z.strictObject({
     store: storeSchema,
     /**
      * When a base backup is taken, as in a CronJob, in UTC. A restore replays the log since the last one, so rarer ones make it slower.
-     * CockroachDB and YugabyteDB have dumps and no log: a restore loses the writes since the last dump.
+     * CockroachDB, KaiwuDB and YugabyteDB have dumps and no log: a restore loses the writes since the last dump.
      */
     schedule: schedule.default("17 2 * * *"),
     /** The recovery window, in days. Older base backups, or dumps, are deleted after a new one; two always stay. */

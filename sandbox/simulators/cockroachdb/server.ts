@@ -11,6 +11,7 @@ import {
     CommandError,
     commandLine,
     listen,
+    postgresWire,
     log,
     otherwise,
     readJson,
@@ -38,6 +39,14 @@ interface Identity {
     /** The last known active series. A binary that cannot read its data must not start. */
     readonly version: string;
     readonly decommissioned?: boolean;
+}
+
+/** A statement with the login of its client. */
+interface Statement {
+    readonly statement: string;
+    readonly user?: string;
+    readonly password?: string;
+    readonly unsafe?: boolean;
 }
 
 const FLAGS = {
@@ -122,7 +131,17 @@ class Node {
         const stop = (): void => void this.stop();
         process.on("SIGTERM", stop).on("SIGINT", stop);
         const http = this.line.flags["http-addr"]?.split(":").at(-1) ?? "8080";
-        await listen(this.port, toStore(), otherwise(serverOf(this.rpc(), this.certificates)));
+        const forDrivers =
+            this.certificates &&
+            postgresWire(this.certificates, (login, statement) =>
+                this.sql(login.certificate, { ...login, statement }),
+            );
+        await listen(
+            this.port,
+            toStore(),
+            ...(forDrivers ? [forDrivers] : []),
+            otherwise(serverOf(this.rpc(), this.certificates)),
+        );
         await serve(Number(http), this.http(), this.certificates);
         log(`node starting; listening on ${this.address}`);
         if (identity) {
@@ -349,31 +368,18 @@ class Node {
             },
             "POST /node": (call: Call<{ verb: string; ids: number[]; dryRun?: boolean }>) =>
                 this.nodeCommand(call),
-            "POST /sql": async ({
-                body,
-                user,
-            }: Call<{
-                statement: string;
-                user?: string;
-                password?: string;
-                unsafe?: boolean;
-            }>) => {
-                const cluster = this.requireCluster();
-                if (this.refusesClients) throw new Refusal("server is not accepting clients", 503);
-                const who = await this.authenticate(user, body);
-                return execute(
-                    {
-                        store: this.store!,
-                        cluster,
-                        dialect: this.dialect,
-                        user: who,
-                        clusterId: this.identity()!.clusterId,
-                        ...(body.unsafe !== undefined && { unsafe: body.unsafe }),
-                    },
-                    body.statement,
-                );
-            },
+            "POST /sql": ({ body, user }: Call<Statement>) => this.sql(user, body),
         };
+    }
+
+    /** `certificate` is the common name in the client's. */
+    private async sql(certificate: string | undefined, { statement, unsafe, ...login }: Statement) {
+        const cluster = this.requireCluster();
+        if (this.refusesClients) throw new Refusal("server is not accepting clients", 503);
+        const user = await this.authenticate(certificate, login);
+        const { clusterId } = this.identity()!;
+        const session = { store: this.store!, cluster, dialect: this.dialect, user, clusterId };
+        return execute({ ...session, ...(unsafe !== undefined && { unsafe }) }, statement);
     }
 
     private async authenticate(

@@ -134,6 +134,17 @@ const RULES: readonly (readonly [RegExp, Rule])[] = [
             return Promise.resolve(done("SET"));
         },
     ],
+    [
+        // The accounts with their notes. Further users are not simulated, so the application's is the only one, and has no note.
+        /^select u\.username, .* from system\.users as u left join system\.role_options /i,
+        async ({ store }) => {
+            const names = (await store.list("users/")).map(({ key }) => key.slice("users/".length));
+            return rowsOf(
+                ["username", "note"],
+                names.map((name) => [name, ""]),
+            );
+        },
+    ],
     [/^show jobs$/i, () => Promise.resolve(rowsOf(["job_id", "status"], []))],
     [
         /^(?:create user if not exists|alter user) (\w+) with password '([^']*)'$/i,

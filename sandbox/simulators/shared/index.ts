@@ -29,6 +29,7 @@
 
 export { CommandError, commandLine, log, run, standardInput, type CommandLine } from "./command.js";
 export { atomicJson, readJson } from "./identity.js";
+export { postgresWire } from "./postgres-wire.js";
 export { listen, otherwise, toStore } from "./peer-port.js";
 export { done, rowsOf, runStatement, type Table } from "./rows.js";
 export {

@@ -110,7 +110,7 @@ export async function runAs(login: Login, database: string, ...statements: reado
 
 /** A server's words for a missing right, and for a refused login. Any other error shows a mistake in a test. */
 const DENIED =
-    /permission denied|too many connections for role|must be (owner|superuser|able to)|denied to|access denied|not authorized|authentication failed|not permitted to log in|account is locked|requires a valid client certificate/i;
+    /permission denied|is not a .*role admin|password is expired|does not have \w+ privilege|only users with the admin role|too many connections for role|must be (owner|superuser|able to)|denied to|access denied|not authorized|authentication failed|not permitted to log in|account is locked|requires a valid client certificate/i;
 
 /** Resolves to false if the server refuses the work for lack of a right. */
 export const isAllowed = (work: Promise<unknown>): Promise<boolean> =>

@@ -4,6 +4,7 @@ import { readFileSync } from "node:fs";
 import { DATABASE_USER_ID } from "../../../sandbox/images/debian.js";
 import type { ImageRecipe } from "../../../sandbox/images/recipe.js";
 import { ensureRoot } from "../../../sandbox/roots.js";
+import { withRealKaiwudb } from "./kaiwudb.js";
 
 export interface ContainerPlan {
     readonly image: ImageRecipe;
@@ -44,7 +45,8 @@ export function rootOf(image: ImageRecipe): Promise<string> {
     return roots.get(image)!;
 }
 
-export async function startContainer(plan: ContainerPlan): Promise<Container> {
+export async function startContainer(given: ContainerPlan): Promise<Container> {
+    const plan = withRealKaiwudb(given);
     const root = await rootOf(plan.image);
     const user = [`--reuid=${DATABASE_USER_ID}`, `--regid=${DATABASE_USER_ID}`, "--clear-groups"];
     const env = [
@@ -92,7 +94,7 @@ export async function startContainer(plan: ContainerPlan): Promise<Container> {
         },
     );
     let output = "";
-    child.all.on("data", (chunk: Buffer) => (output += chunk.toString()));
+    child.all.setEncoding("utf8").on("data", (chunk: string) => (output += chunk));
     const ended = child.then(({ exitCode }) => ({ exitCode, output }));
     const children = `/proc/${child.pid!}/task/${child.pid!}/children`;
     return {

@@ -123,11 +123,28 @@ export class Bench {
 
     /** A folder with ca.crt, node.crt and node.key for these names. */
     public certificates(...names: readonly string[]): string {
-        const file = this.authority.issue(randomUUID(), ...names.map((name) => `DNS:${name}`));
-        const pair = fs.readFileSync(file, "utf8");
-        const certificate = pair.slice(pair.indexOf("-----BEGIN CERTIFICATE"));
-        const files = { "ca.crt": this.authorityText, "node.crt": certificate, "node.key": pair };
-        return this.newFolder(files);
+        return this.certificatesFor({}, ...names);
+    }
+
+    /** The same with the common name that an engine asks for, and with the certificate of its user. */
+    public certificatesFor(
+        { commonName = "orders", user }: Pick<Engine["certificates"], "commonName" | "user">,
+        ...names: readonly string[]
+    ): string {
+        const filesOf = (stem: string, subject: string) => {
+            const hosts = names.map((name) => `DNS:${name}`);
+            const pair = fs.readFileSync(
+                this.authority.issueTo(subject, randomUUID(), ...hosts),
+                "utf8",
+            );
+            const certificate = pair.slice(pair.indexOf("-----BEGIN CERTIFICATE"));
+            return { [`${stem}.crt`]: certificate, [`${stem}.key`]: pair };
+        };
+        return this.newFolder({
+            "ca.crt": this.authorityText,
+            ...filesOf("node", commonName),
+            ...(user && filesOf(`client.${user}`, user)),
+        });
     }
 
     /** The folder with the bundle of a program or a driver. */
@@ -191,7 +208,7 @@ export class LocalCluster {
         changes: object = {},
     ) {
         const { spec, facts } = given(engine);
-        this.spec = spec({ replicas: 1, zones: ["a"], ...changes });
+        this.spec = spec({ replicas: engine.minimumReplicas, zones: ["a"], ...changes });
         this.facts = facts(this.spec);
         const { name, namespace, clusterDomain } = this.spec;
         const hosts = [name, this.facts.first.name].map(
@@ -200,7 +217,7 @@ export class LocalCluster {
         [this.host, this.memberHost] = hosts as [string, string];
         this.address = bench.address(...hosts);
         this.disk = bench.newFolder();
-        this.certificates = bench.certificates(...hosts);
+        this.certificates = bench.certificatesFor(engine.certificates, ...hosts);
         this.files = {
             [PATHS.scripts]: bench.newFolder(scriptsOf(engine)),
             [PATHS.configuration]: bench.newFolder(engine.configuration(this.facts)),

@@ -50,7 +50,12 @@ export class Scripts {
         bench.api.put(`${spec.namespace}/endpointslices/${objectNames(spec).record}`, {
             metadata: {
                 resourceVersion: "1",
-                annotations: annotationsOf({ clusterId: "1", primary: name, first: name }),
+                annotations: annotationsOf({
+                    clusterId: "1",
+                    primary: name,
+                    first: name,
+                    ...(engine.leaderless && { members: [name] }),
+                }),
             },
         });
     }

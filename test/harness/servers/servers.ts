@@ -2,6 +2,7 @@
 // accept TLS, with a certificate of the bench's CA.
 import { execa } from "execa";
 import { existsSync, mkdirSync, readdirSync, renameSync } from "node:fs";
+import { KWBASE } from "../../../components/engines/kaiwudb/pod/plans.js";
 import { PATHS } from "../../../components/pod/paths.js";
 import { recipeFor } from "../../../sandbox/images/index.js";
 import { type OlderRelease, olderServers } from "../../../sandbox/images/older-servers.js";
@@ -13,8 +14,8 @@ import type { Bench, LocalCluster } from "./pods.js";
 import { remove } from "./scratch.js";
 import { until } from "./waiting.js";
 
-type EngineName = "postgresql" | "mysql" | "mongodb";
-type SqlEngine = Exclude<EngineName, "mongodb">;
+type EngineName = "postgresql" | "mysql" | "mongodb" | "kaiwudb";
+type SqlEngine = "postgresql" | "mysql";
 const [DISK, SOCKETS, TLS] = ["/quorum/data", "/quorum/sockets", PATHS.certificates];
 
 /** The password of an old server's administrator. It has characters that need quoting everywhere. */
@@ -74,6 +75,24 @@ const DIALECTS = {
                 'HOME=/tmp exec mongosh --quiet --norc "$0" -u __system -p "$KEYFILE" --authenticationDatabase local --eval "$(cat)"',
             ],
             `mongodb://${encodeURIComponent(`${SOCKETS}/mongod.sock`)}/${database}`,
+        ],
+    },
+    // Needs kaiwudb.ts.
+    kaiwudb: {
+        data: "store",
+        initialise: `mkdir ${DISK}/store`,
+        serve: (address: string) =>
+            `cd ${DISK}; exec ${KWBASE.join(" ")} start-single-node --store=store --certs-dir=${TLS} --pid-file=${SOCKETS}/pid \\
+                --listen-addr=${address} --advertise-addr=$HOST --http-addr=${address} --brpc-addr=${address}:27257 --buffer-pool-size=256`,
+        client: (database = "defaultdb") => [
+            ...[
+                "bash",
+                "-c",
+                `set -o pipefail; (cat; echo ';') | "$@" --host="$HOST" | sed 1d`,
+                "client",
+                ...KWBASE,
+            ],
+            ...["sql", `--certs-dir=${TLS}`, "--format=tsv", `--database=${database}`],
         ],
     },
 };
@@ -137,7 +156,7 @@ export class Server {
         accounts: string,
         ...options: readonly string[]
     ) {
-        const { bench, host, address, disk, certificates } = cluster;
+        const { bench, host, address, disk, certificates, files } = cluster;
         const engine = cluster.engine.name as EngineName;
         const plan = {
             ...{
@@ -146,9 +165,9 @@ export class Server {
                 host,
                 member: cluster.memberHost,
                 address,
-                env: { KEYFILE: cluster.password("keyfile") },
+                env: { KEYFILE: cluster.password("keyfile"), HOST: cluster.memberHost },
             },
-            mounts: { [DISK]: disk, [TLS]: certificates, [SOCKETS]: bench.newFolder() },
+            mounts: { ...files, [DISK]: disk, [TLS]: certificates, [SOCKETS]: bench.newFolder() },
             options,
         };
         const server = await new Server(bench, plan).start();

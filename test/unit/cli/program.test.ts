@@ -125,14 +125,6 @@ test.each([
     expect(exitCode).toBe(3);
 });
 
-test("quorum backup names no add-on if the engine cannot have it", async () => {
-    const api = await ApiServer.start();
-    api.scene.description = { title: "KaiwuDB", lacksBackup: true };
-    expect((await api.quorum("backup orders --namespace shop")).stderr).toBe(
-        "Quorum cannot back KaiwuDB up. Export the data with the engine's own tools.\n",
-    );
-});
-
 test("requests have the kubeconfig's whole impersonation, with one header for each value", async () => {
     const api = await ApiServer.start({
         as: "jane",

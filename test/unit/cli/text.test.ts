@@ -33,11 +33,6 @@ test("three answers come first, then the table, and then backups and certificate
     `);
 });
 
-test("an engine without backups is not told to use the add-on", () => {
-    const status = after((scene) => (scene.description = { title: "KaiwuDB", lacksBackup: true }));
-    expect(textOf(status, plain)).toContain("Backups  none: Quorum cannot back KaiwuDB up");
-});
-
 test("colour changes no column", () => {
     const text = textOf(troubled, coloured);
     expect(text).toContain("\x1b[31mdown\x1b[0m");

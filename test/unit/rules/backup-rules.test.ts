@@ -75,10 +75,6 @@ describe("a configuration is refused", () => {
             /^backup.verify.schedule: .* weekday \(0 to 6\)/,
         ],
         [
-            { ...BACKUP, engine: "kaiwudb", version: "3.2.2" },
-            /^addons.0: is not available for KaiwuDB: its export is incomplete/,
-        ],
-        [
             { ...DUMPED, ...BACKUP, backup: { store, verify: { query: "1" } } },
             /^backup.verify.query: is not available for CockroachDB/,
         ],
