@@ -45,7 +45,7 @@ async function save(session: Session, { folder, cluster }: Dump): Promise<void> 
 }
 
 /** Resolves to the number of tables and of rows, in words. */
-async function load(session: Session, folder: string): Promise<string> {
+async function load(session: Session, { folder, clock }: Dump): Promise<string> {
     const { databases, functions, before, tables, after, counts } = JSON.parse(
         readText(contentsIn(folder)),
     ) as Stored;
@@ -66,7 +66,7 @@ async function load(session: Session, folder: string): Promise<string> {
     await run(before);
     let rows = 0;
     for (const [at, table] of tables.entries()) {
-        const expiring = await loadRows(session, table, rowsIn(folder, at)).catch(
+        const expiring = await loadRows(session, table, rowsIn(folder, at), clock.date()).catch(
             failing(table.name),
         );
         if (table.condition) continue;
@@ -106,9 +106,9 @@ export const dumper: Dumper = {
     check: (dump) =>
         withPrivateServer(dump, async (session) => {
             await session.rows(`CREATE USER ${quoteName(dump.cluster.database)}`);
-            return `restored on a private server, with ${await load(session, dump.folder)}`;
+            return `restored on a private server, with ${await load(session, dump)}`;
         }),
     load: async (dump) => {
-        await inSession(await clusterOf(dump), (session) => load(session, dump.folder));
+        await inSession(await clusterOf(dump), (session) => load(session, dump));
     },
 };

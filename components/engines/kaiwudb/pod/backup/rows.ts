@@ -67,10 +67,15 @@ function writerOf(type: string): (text: string) => string {
 const LOAD_SECONDS = 24 * 3600;
 
 /** Resolves to the number of rows that may expire before the load ends. */
-export async function loadRows(session: Session, table: Table, path: string): Promise<number> {
+export async function loadRows(
+    session: Session,
+    table: Table,
+    path: string,
+    now: number,
+): Promise<number> {
     const { lifetime } = table;
     const mayExpire = ([time]: Values) =>
-        lifetime !== undefined && Date.parse(time!) < Date.now() + (LOAD_SECONDS - lifetime) * 1000;
+        lifetime !== undefined && Date.parse(time!) < now + (LOAD_SECONDS - lifetime) * 1000;
     const insert = `${table.condition ? "UPSERT" : "INSERT"} INTO ${table.name} (${columnsOf(table)}) VALUES `;
     const writers = table.columns.map(([, type]) => writerOf(type));
     const tupleOf = (row: Values) =>
