@@ -1,6 +1,6 @@
 // `make verify`: the promises and refusals of one engine on any Kubernetes cluster, with the vendor's image.
 import { Command } from "commander";
-import { writeFileSync } from "node:fs";
+import { mkdirSync, writeFileSync } from "node:fs";
 import type { EngineName } from "../../components/specification/spec.js";
 import { NODE_IMAGE } from "../../sandbox/images/node.js";
 import { CLIENT_NAMESPACE } from "./client-pod.js";
@@ -154,6 +154,8 @@ async function main(options: Options): Promise<void> {
             announcement: () => announcement(trial, found, lists),
             start: async (report) => {
                 const text = await found.start(engine, report);
+                // A sandbox that starts empties its state, which has this folder.
+                mkdirSync(workspace.directory, { recursive: true });
                 writeFileSync(kubeconfigOf(workspace), text, { mode: 0o600 });
             },
             isLeftBehind: () => isLeftBehind(kubectl),

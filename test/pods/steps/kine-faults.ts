@@ -28,8 +28,10 @@ const DIALECTS = {
         query: (text: string) => ["--dbname=kine", "-At", "--command", text],
         endLists: `SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE usename = 'kine' AND state = 'active' AND query ~ 'ikv_name'`,
         endAll: "SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE usename = 'kine'",
-        dump: "PATH=$(dirname $(readlink /proc/$(head -1 /quorum/data/pgdata/postmaster.pid)/exe)):$PATH pg_dump -h /run/postgresql -U postgres --clean --no-owner kine",
-        load: ["--dbname=kine", "--single-transaction", "--command=SET ROLE kine", "--file=-"],
+        dump: `echo 'BEGIN; SET ROLE kine;'
+            PATH=$(dirname $(readlink /proc/$(head -1 /quorum/data/pgdata/postmaster.pid)/exe)):$PATH pg_dump -h /run/postgresql -U postgres --clean --if-exists --no-owner --no-privileges kine &&
+            echo 'COMMIT;'`,
+        load: ["--dbname=kine", "--set=ON_ERROR_STOP=1"],
     },
     mysql: {
         query: (text: string) => ["--root", "-NB", "--force", "kine", "--execute", text],

@@ -16,6 +16,15 @@ const ODD = `"it's ""odd""; \\ 名"`;
 const RELATIONAL = [
     "CREATE SEQUENCE numbers START 5",
     "CREATE SEQUENCE unused START 7",
+    "CREATE SEQUENCE fresh; CREATE SEQUENCE falling INCREMENT -10",
+    `CREATE TABLE arrays (a FLOAT4[], b FLOAT8[], c BOOL[], d UUID[], e TIMESTAMPTZ[], f BYTES[], g OID, h "char", i CHAR(3), j BIT(2), k DECIMAL(5, 2));
+        INSERT INTO arrays VALUES (ARRAY[1.2345678e-10::FLOAT4], ARRAY[0.1::FLOAT8], ARRAY[true, NULL], ARRAY[gen_random_uuid()], ARRAY[now()], ARRAY[x'00ff5c22'], 7::OID, 'x', 'a', B'01', 1.5)`,
+    "CREATE TABLE bare (); INSERT INTO bare DEFAULT VALUES",
+    "CREATE TABLE numbered (id INT8 REFERENCES bare); INSERT INTO numbered SELECT rowid FROM bare",
+    "ALTER SEQUENCE fresh OWNED BY numbered.id",
+    "SET experimental_enable_hash_sharded_indexes = true",
+    "CREATE TABLE sharded (id INT8 PRIMARY KEY USING HASH WITH BUCKET_COUNT = 4); INSERT INTO sharded VALUES (1)",
+    "COMMENT ON DATABASE app IS 'it''s'",
     `CREATE TABLE kinds (id INT8 PRIMARY KEY DEFAULT nextval('numbers'), word STRING, data BYTES, float FLOAT8, small FLOAT4, exact DECIMAL, flag BOOL,
         at TIMESTAMPTZ, plain TIMESTAMP, day DATE, span INTERVAL, json JSONB, list STRING[], bits VARBIT, key UUID, address INET,
         german STRING COLLATE de, several STRING[] COLLATE de, twice INT8 AS (id * 2) STORED, INDEX (word), CHECK (id != 0))`,
@@ -36,8 +45,12 @@ const RELATIONAL = [
     "INSERT INTO many SELECT n // 2, repeat('é', n % 500) FROM generate_series(1, 10000) AS n",
     "CREATE VIEW first AS SELECT id FROM kinds",
     "CREATE MATERIALIZED VIEW a_second AS SELECT id FROM first",
+    "CREATE INDEX viewed ON a_second (id)",
     "CREATE TABLE log (id INT8)",
     "CREATE TRIGGER logged AFTER INSERT ON many FOR EACH ROW INSERT INTO log VALUES (NEW.id)",
+    "CREATE TRIGGER gone AFTER INSERT ON many FOR EACH ROW INSERT INTO log VALUES (0)",
+    "CREATE TRIGGER earlier AFTER INSERT ON many FOR EACH ROW PRECEDES gone INSERT INTO log VALUES (-1)",
+    "DROP TRIGGER gone ON many",
     "CREATE PROCEDURE total() $$BEGIN SELECT count(*) FROM many; END$$",
 ];
 
@@ -46,12 +59,27 @@ const BY_ROOT = `SET CLUSTER SETTING ts.dedup.rule = 'discard'; CREATE TS DATABA
         TAGS (host INT NOT NULL, place VARCHAR(20), rack INT) PRIMARY TAGS (host);
     CREATE INDEX racks ON metrics.cpu (rack);
     INSERT INTO metrics.cpu VALUES ('2027-01-02 03:04:05.123456789', 0.30000000000000004, 1.2345678e-10, -9223372036854775807, true, e'a''b\\\\c\\n名', '名', x'00ff5c27', '2027-01-01', 1, 'it''s', 3),
-        ('2027-01-03', 1e300, NULL, NULL, NULL, '', NULL, NULL, NULL, 2, NULL, NULL);
+        ('2027-01-03', 1e300, NULL, NULL, NULL, '', NULL, NULL, NULL, 2, NULL, NULL),
+        ('2027-01-04', -0.0, -0.0, 0, false, 'NULL', '', x'', NULL, 2, NULL, NULL);
+    INSERT INTO metrics.cpu (host, place) VALUES (3, 'without rows');
     CREATE FUNCTION doubled(a INT, b FLOAT4, c VARCHAR(300)) RETURNS FLOAT LANGUAGE LUA BEGIN 'function doubled(a, b, c) return a * 2 end -- it''s ${"é".repeat(99)}' END;
     CREATE USER reports WITH PASSWORD 'its-own-Aa1'; CREATE ROLE readers; GRANT readers TO reports;
     GRANT SELECT ON TABLE app.many, metrics.cpu TO readers; CREATE USER locked WITH NOLOGIN;`;
 
-const TABLES = ["kinds", `${ODD}.${ODD}`, ODD, "child", "many", "log", "a_second", "metrics.cpu"];
+const TABLES = [
+    "kinds",
+    `${ODD}.${ODD}`,
+    ODD,
+    "child",
+    "arrays",
+    "numbered",
+    "sharded",
+    "[SHOW TAG VALUES FROM metrics.cpu]",
+    "many",
+    "log",
+    "a_second",
+    "metrics.cpu",
+];
 
 /** All that must be equal after a restore, as root sees it. */
 async function contentOf(server: Server): Promise<string[]> {
@@ -60,11 +88,13 @@ async function contentOf(server: Server): Promise<string[]> {
         ...TABLES.map((table) => `SELECT * FROM ${table}`),
         `SELECT database_name, schema_name, create_statement FROM "".kwdb_internal.create_statements WHERE database_name != 'system'`,
         "SELECT small::FLOAT8 FROM kinds UNION ALL SELECT small::FLOAT8 FROM metrics.cpu",
-        "SELECT conname, convalidated FROM pg_constraint",
+        "SELECT conname, convalidated OR conname = 'fk_id_ref_bare' FROM pg_constraint",
         "SELECT indexdef FROM metrics.pg_catalog.pg_indexes",
-        "SELECT datstatement FROM pg_database",
+        "SELECT datstatement, shobj_description(oid, 'pg_database') FROM pg_database",
         "SELECT procedure_body FROM kwdb_internal.kwdb_procedures",
-        "SELECT create_statement FROM kwdb_internal.kwdb_triggers",
+        "SHOW TRIGGERS FROM many",
+        "SELECT indexdef FROM pg_indexes",
+        "SELECT count(*) FROM pg_depend WHERE deptype = 'a'",
         "SELECT doubled(host, 1, '') FROM metrics.cpu",
         "SELECT * FROM kwdb_internal.kwdb_functions",
         "SHOW CLUSTER SETTING ts.dedup.rule",
@@ -98,7 +128,7 @@ describe("KaiwuDB", unless(NO_KAIWUDB), () => {
         const load = async () => {
             bench.api.put(`${name}/configmaps/${name}-origin`, {});
             succeeded(await cluster.runPod("find", task));
-            succeeded(await cluster.runPod("load", task));
+            return succeeded(await cluster.runPod("load", task));
         };
         return { cluster, server, load };
     }
@@ -117,8 +147,11 @@ describe("KaiwuDB", unless(NO_KAIWUDB), () => {
         await load();
         await load();
         expect(await contentOf(server)).toEqual(await contentOf(original));
-        const next = "SELECT nextval('numbers') AS used, nextval('unused') AS unused";
-        expect(await runAs(loginOf(cluster), "app", next)).toEqual([{ used: "6", unused: "7" }]);
+        const next =
+            "SELECT nextval('numbers') AS used, nextval('unused') AS unused, nextval('fresh') AS fresh, nextval('falling') AS falling";
+        expect(await runAs(loginOf(cluster), "app", next)).toEqual([
+            { used: "6", unused: "7", fresh: "1", falling: "-1" },
+        ]);
         await runAs(loginOf(cluster, "reports", "its-own-Aa1"), "app", "SELECT count(*) FROM many");
         await server.remove();
     });
@@ -126,7 +159,7 @@ describe("KaiwuDB", unless(NO_KAIWUDB), () => {
     test("a verification restores the dump on a private server", async () => {
         succeeded(await archived.run("verify"));
         expect(archived.status.verification!.how).toBe(
-            "restored on a private server, with 10009 rows in 7 tables",
+            "restored on a private server, with the values of 10014 rows",
         );
     });
 
@@ -140,7 +173,7 @@ describe("KaiwuDB", unless(NO_KAIWUDB), () => {
         const pending = () => Promise.race([dumping, Promise.resolve("pending")]);
         while ((await pending()) === "pending")
             await writer.run(
-                "INSERT INTO debit VALUES (1); INSERT INTO defaultdb.credit VALUES (1)",
+                "BEGIN; INSERT INTO debit VALUES (1); INSERT INTO defaultdb.credit VALUES (1); COMMIT",
             );
         await writer.close();
         succeeded(await dumping);
@@ -153,5 +186,24 @@ describe("KaiwuDB", unless(NO_KAIWUDB), () => {
         const [debit, credit, brief] = await Promise.all(counts);
         expect(debit).toBeGreaterThan(0);
         expect([credit, brief]).toEqual([debit, 1]);
+    });
+
+    test("what cannot be made again fails the verification, and a restore names it", async () => {
+        await runAs(
+            loginOf(archived.cluster),
+            "app",
+            "CREATE SCHEMA far; CREATE SEQUENCE far.counter; SET search_path = far; CREATE TABLE public.counted (id INT8 DEFAULT nextval('counter'))",
+            "SET search_path = public; DROP TABLE log; SET TIME ZONE 'Asia/Shanghai'",
+            "CREATE TABLE zoned (at TIMESTAMPTZ CHECK (at::DATE >= '2027-01-02'), day DATE AS (at::DATE) STORED)",
+            "INSERT INTO zoned VALUES ('2027-01-02 01:00:00')",
+        );
+        succeeded(await archived.run("base"));
+        const named = /computed columns of \S+"zoned".*VALIDATE CONSTRAINT.*CREATE TRIGGER logged/;
+        expect((await archived.run("verify")).output).toMatch(named);
+        const { cluster, load } = await newCopy();
+        expect(await load()).toMatch(named);
+        expect(
+            await runAs(loginOf(cluster), "app", "INSERT INTO counted DEFAULT VALUES RETURNING id"),
+        ).toEqual([{ id: "1" }]);
     });
 });

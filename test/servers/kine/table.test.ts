@@ -76,6 +76,13 @@ describe.each([
         expect(metrics).toContain(`\nquorum_kine_compacted_revision ${revision - 1}\n`);
     });
 
+    test.runIf(name === "postgresql")("the job refuses what a broken import has left", async () => {
+        await scene.run("ALTER TABLE kine DROP CONSTRAINT kine_pkey");
+        const { output } = await scene.scripts.kineJob();
+        await scene.run("ALTER TABLE kine ADD PRIMARY KEY (id)");
+        expect(output).toContain("REFUSED: the table kine has no primary key");
+    });
+
     test("the job refuses a table that is not Kine's, and leaves it", async () => {
         await scene.run("ALTER TABLE kine ADD COLUMN price INT");
         expect((await scene.scripts.kineJob()).output).toContain(

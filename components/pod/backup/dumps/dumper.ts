@@ -31,7 +31,8 @@ export interface Dumper {
     readonly code?: (dump: Dump) => Code[];
     /**
      * Loads a dump into a new cluster. Quorum's accounts and the application's user keep the new cluster's passwords. After an
-     * interruption it is called again, and replaces what it has loaded.
+     * interruption it is called again, and replaces what it has loaded. Resolves to a clause for each object that differs from the original's,
+     * although all rows are loaded.
      */
-    readonly load: (dump: Dump) => Promise<void>;
+    readonly load: (dump: Dump) => Promise<readonly string[]>;
 }

@@ -130,9 +130,10 @@ export async function loadOrigin(context: WorkContext, dumper: Dumper): Promise<
     if (refusal !== undefined) throw new Refused(refusal);
     await writeLoad(context, { ...load, stage: "begun" });
     pod.log("load the dump");
-    await dumper.load(dump);
+    const differences = await dumper.load(dump);
     await writeLoad(context, { ...load, stage: "done" });
     pod.log(
-        `the cluster has the data of dump ${base.id}, which ended at ${formatTime(base.time)}, after ${formatDuration(now() - start)}`,
+        `the cluster has the data of dump ${base.id}, which ended at ${formatTime(base.time)}, after ${formatDuration(now() - start)}` +
+            differences.map((each) => `. IT DIFFERS FROM THE ORIGINAL: ${each}`).join(""),
     );
 }

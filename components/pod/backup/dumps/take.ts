@@ -84,12 +84,11 @@ export const canLoad = (
 /** A version without its build. */
 const releaseIn = (version: string): string => version.split("-")[0]!;
 
-/** Checks a random dump of this release series. */
+/** Checks the newest dump of this release series. An older one would not show that a new object cannot be restored. */
 export const verifyDump = (context: WorkContext, dumper: Dumper): Promise<void> =>
     verifying(context, async (archive, { bases }, result) => {
         const own = context.task.cluster.version;
-        const usable = bases.filter(({ version }) => canLoad(dumper, version, own));
-        const base = usable[Math.floor(Math.random() * usable.length)];
+        const base = bases.findLast(({ version }) => canLoad(dumper, version, own));
         if (!base)
             throw new Error(
                 "the archive has no dump of this release series: take one with quorum backup",

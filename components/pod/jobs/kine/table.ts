@@ -86,6 +86,12 @@ export const prepareTable = (table: KineTable, log: (text: string) => void): Pro
     using(table.open(), async (sql) => {
         await table.lock(sql);
         await table.create(sql);
+        if ((await table.identity(sql)).text === null) {
+            throw new Refused(
+                "the table kine has no primary key, as after a broken import. Import the dump again (docs/kine.md), or drop the table. Then run pulumi up",
+            );
+        }
+
         await convert(table, sql, log);
         // An import has this row too, so a table without it is never served.
         await sql(`INSERT INTO kine (name, created, deleted, create_revision, prev_revision, lease)

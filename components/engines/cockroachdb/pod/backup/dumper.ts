@@ -120,5 +120,6 @@ export const dumper: Dumper = {
         );
         // The user that restores owns what it has restored.
         await sql(`USE ${quoteName(database)};\nREASSIGN OWNED BY root TO ${quoteName(database)};`);
+        return [];
     },
 };

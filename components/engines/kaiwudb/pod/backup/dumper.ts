@@ -1,7 +1,7 @@
 // KaiwuDB's dumps, which a client reads by SQL. The open release has no BACKUP. Its EXPORT writes to a member's own disk, reads each table
 // at another instant, and leaves out views, sequences and passwords.
 //
-// A dump has contents.json (contents.ts, and the number of rows in each table), and a file for each table (rows.ts).
+// A dump has contents.json (contents.ts, and a summary of the rows of each table), and a file for each table (rows.ts).
 
 import type pg from "pg";
 import type { Dump, Dumper } from "../../../../pod/backup/dumps/dumper";
@@ -14,13 +14,15 @@ import { quoteName } from "../../../cockroachdb/pod/sql";
 import { KWBASE } from "../plans";
 import { type Contents, readContents } from "./contents";
 import { functionsIn } from "./functions";
-import { countRows, loadRows, saveRows } from "./rows";
+import { loadRows, readRows, saveRows, type Summary } from "./rows";
 import { inSession, type Session } from "../session";
 
-type Stored = Contents & { readonly counts: readonly number[] };
+type Stored = Contents & { readonly summaries: readonly Summary[] };
 
 const contentsIn = (folder: string): string => `${folder}/contents.json`;
 const rowsIn = (folder: string, table: number): string => `${folder}/${table}.jsonl`;
+
+const EXACT_TEXTS = "SET extra_float_digits = 3; SET TIME ZONE 'UTC'";
 
 /** How long the private server may take to start, in seconds. */
 const START_SECONDS = 300;
@@ -33,50 +35,78 @@ async function clusterOf({ runner, cluster }: Dump): Promise<pg.ClientConfig> {
 }
 
 async function save(session: Session, { folder, cluster }: Dump): Promise<void> {
-    await session.rows("SET extra_float_digits = 3; SET TIME ZONE 'UTC'");
+    await session.rows(EXACT_TEXTS);
+
     // Reads of the past conflict with no write. Time series have no past: they are read as they are.
     const [now] = await session.rows<"time">("SELECT cluster_logical_timestamp() AS time");
     await session.rows(`BEGIN AS OF SYSTEM TIME ${now!.time}`);
     const contents = await readContents(session, cluster.database);
-    const counts: number[] = [];
+    const summaries: Summary[] = [];
     for (const [at, table] of contents.tables.entries())
-        counts.push(await saveRows(session, table, rowsIn(folder, at)));
-    writeShared(contentsIn(folder), JSON.stringify({ ...contents, counts } satisfies Stored));
+        summaries.push(await saveRows(session, table, rowsIn(folder, at)));
+    writeShared(contentsIn(folder), JSON.stringify({ ...contents, summaries } satisfies Stored));
 }
 
-/** Resolves to the number of tables and of rows, in words. */
-async function load(session: Session, { folder, clock }: Dump): Promise<string> {
-    const { databases, functions, before, tables, after, counts } = JSON.parse(
+/** A statement or a table, as a message names it. */
+const briefly = (text: string): string =>
+    text
+        .replace(/^SET database .*\n/, "")
+        .replaceAll(/\s+/g, " ")
+        .slice(0, 120);
+
+/**
+ * Rejects unless each table has the dump's values. What is derived from them must not keep a user from the data: the original may have a
+ * trigger whose table is gone, or a check that depends on the time zone. So it resolves to a sentence for each such difference.
+ */
+async function load(session: Session, { folder, clock }: Dump) {
+    const { databases, functions, before, tables, after, summaries } = JSON.parse(
         readText(contentsIn(folder)),
     ) as Stored;
+    const failureOf = (what: string, error: unknown) =>
+        `${briefly(what)} fails: ${messageOf(error)}`;
     const failing = (what: string) => (error: unknown) => {
-        throw new Error(`${what} cannot be loaded: ${messageOf(error)}`);
+        throw new Error(failureOf(what, error));
     };
-    const run = async (statements: readonly string[]) => {
-        for (const each of statements) await session.rows(each).catch(failing(each.slice(0, 300)));
-    };
-    await run(databases.map((name) => `DROP DATABASE IF EXISTS ${quoteName(name)} CASCADE`));
     // An interrupted load may have created some. The nodes would repeat a DROP FUNCTION later, and so remove the new one.
     const existing = await functionsIn(session);
-    await run(
-        Object.entries(functions).flatMap(([name, text]) =>
+    for (const statement of [
+        EXACT_TEXTS,
+        "SET experimental_enable_hash_sharded_indexes = true",
+        ...databases.map((name) => `DROP DATABASE IF EXISTS ${quoteName(name)} CASCADE`),
+        ...Object.entries(functions).flatMap(([name, text]) =>
             Object.hasOwn(existing, name) ? [] : text,
         ),
-    );
-    await run(before);
+        ...before,
+    ])
+        await session.rows(statement).catch(failing(statement));
+
+    const differences: string[] = [];
     let rows = 0;
     for (const [at, table] of tables.entries()) {
+        const { name, kind } = table;
         const expiring = await loadRows(session, table, rowsIn(folder, at), clock.date()).catch(
-            failing(table.name),
+            failing(`the load of ${name}`),
         );
-        if (table.condition) continue;
-        const count = await countRows(session, table);
-        if (count > counts[at]! || count < counts[at]! - expiring)
-            throw new Error(`${table.name} has ${count} rows, and the dump has ${counts[at]!}`);
-        rows += count;
+        if (kind === "system" || kind === "devices") continue;
+        const [found, dumped] = [await readRows(session, table), summaries[at]!];
+        if (found.count > dumped.count || found.count < dumped.count - expiring)
+            throw new Error(`${name} has ${found.count} rows, and the dump has ${dumped.count}`);
+        if (found.count === dumped.count && found.stored !== dumped.stored)
+            throw new Error(`${name} has other values than the dump`);
+        if (kind === "relational" && found.all !== dumped.all)
+            differences.push(
+                `computed columns of ${name} have other values, because the load computes them in UTC`,
+            );
+        rows += found.count;
     }
-    await run(after);
-    return `${rows} rows in ${tables.filter(({ condition }) => !condition).length} tables`;
+    for (const statement of after)
+        await session.rows(statement).catch((error: unknown) => {
+            // Without a code, the session has ended. These codes are those of a conflict, and of a member that is away.
+            if (!/^(?!40|08|5[378])\w{5}$/.test((error as { code?: string }).code ?? ""))
+                failing(statement)(error);
+            differences.push(failureOf(statement, error));
+        });
+    return { rows, differences };
 }
 
 /** Starts a server that only this pod can reach, beside the dump. */
@@ -106,9 +136,11 @@ export const dumper: Dumper = {
     check: (dump) =>
         withPrivateServer(dump, async (session) => {
             await session.rows(`CREATE USER ${quoteName(dump.cluster.database)}`);
-            return `restored on a private server, with ${await load(session, dump)}`;
+            const { rows, differences } = await load(session, dump);
+            if (differences.length > 0)
+                throw new Error(`a restore would have all rows, but ${differences.join("; ")}`);
+            return `restored on a private server, with the values of ${rows} rows`;
         }),
-    load: async (dump) => {
-        await inSession(await clusterOf(dump), (session) => load(session, dump));
-    },
+    load: async (dump) =>
+        (await inSession(await clusterOf(dump), (session) => load(session, dump))).differences,
 };

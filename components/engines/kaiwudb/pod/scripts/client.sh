@@ -7,6 +7,8 @@ if [[ ${1:-} == --admin ]]; then
 fi
 login=$QUORUM_DATABASE:$(</quorum/credentials/app-password)
 host=$QUORUM_CLUSTER.$QUORUM_NAMESPACE.svc.$QUORUM_CLUSTER_DOMAIN:26257
+# The client warns about the keys beside a CA's certificate.
+install -D -m 0644 /quorum/certificates/ca.crt /tmp/authority/ca.crt
 # The URL is in the environment, because other processes can see arguments.
-export KWBASE_URL="postgresql://$login@$host/$QUORUM_DATABASE?sslmode=verify-full&sslrootcert=/quorum/certificates/ca.crt"
+export KWBASE_URL="postgresql://$login@$host/$QUORUM_DATABASE?sslmode=verify-full&sslrootcert=/tmp/authority/ca.crt"
 exec bash "${BASH_SOURCE%/*}/kwbase.sh" sql "$@"

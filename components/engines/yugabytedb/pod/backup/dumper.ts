@@ -123,5 +123,6 @@ export const dumper: Dumper = {
         for (const [number, name] of names.entries()) {
             await load(BUILT_IN.includes(name) ? name : "yugabyte", `${folder}/${number}.sql`);
         }
+        return [];
     },
 };

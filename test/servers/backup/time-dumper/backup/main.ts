@@ -12,5 +12,6 @@ main({
     check: (dump) => read(dump).then(() => "read"),
     load: async (dump) => {
         console.log("loaded", await read(dump));
+        return [];
     },
 });
