@@ -1,7 +1,7 @@
 // The command lines of `cockroach` and `kwbase`: init, node, sql and version. `start` is in server.ts.
 
-import { existsSync, readFileSync } from "node:fs";
-import { join } from "node:path";
+import { globSync, existsSync, readFileSync, statSync } from "node:fs";
+import { dirname, join } from "node:path";
 import { createInterface } from "node:readline";
 import { setTimeout as sleep } from "node:timers/promises";
 import {
@@ -38,13 +38,17 @@ function destination(line: CommandLine): Destination {
 }
 
 /** The login of `sql` by the URL in the environment, with a password. Only a URL that verifies the server is simulated. */
-function loginByUrl({ program }: Dialect) {
+function loginByUrl({ program, isModern }: Dialect) {
     const text = process.env[`${program.toUpperCase()}_URL`];
     if (text === undefined) return undefined;
     const { hostname: host, port, username: user, password, searchParams } = new URL(text);
     const authority = searchParams.get("sslrootcert");
     if (searchParams.get("sslmode") !== "verify-full" || authority === null) {
         throw new CommandError("only sslmode=verify-full with sslrootcert is simulated");
+    }
+    for (const key of isModern ? [] : globSync(`${dirname(authority)}/*.key`)) {
+        if (statSync(key).mode & 0o077)
+            console.error(`key file ${key} has permissions that exceed -rwx------`);
     }
     const tls = { ca: readFileSync(authority, "utf8") };
     return { where: { host, port: Number(port), tls }, user, password };
