@@ -120,7 +120,11 @@ export const kaiwudb = familyEngine({
     backup: {
         tools: () => ({ certificates: true, scratch: { tmp: "/tmp" } }),
         requests: { cpu: "10m", memory: "64Mi" },
-        dumps: { means: "a copy of all databases by SQL" },
+        dumps: {
+            means: "a copy of all databases by SQL",
+            loadWarning:
+                'The queries of materialized views run as root. So a dump that has some is refused until quorum:allowChanges names their databases, as in ["owner:app"].',
+        },
     },
     upgradeRefusal,
     validate,

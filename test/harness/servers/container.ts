@@ -4,7 +4,7 @@ import { readFileSync } from "node:fs";
 import { DATABASE_USER_ID } from "../../../sandbox/images/debian.js";
 import type { ImageRecipe } from "../../../sandbox/images/recipe.js";
 import { ensureRoot } from "../../../sandbox/roots.js";
-import { withRealKaiwudb } from "./kaiwudb.js";
+import { realKaiwudbIn } from "./kaiwudb.js";
 
 export interface ContainerPlan {
     readonly image: ImageRecipe;
@@ -45,13 +45,13 @@ export function rootOf(image: ImageRecipe): Promise<string> {
     return roots.get(image)!;
 }
 
-export async function startContainer(given: ContainerPlan): Promise<Container> {
-    const plan = withRealKaiwudb(given);
+export async function startContainer(plan: ContainerPlan): Promise<Container> {
+    const real = realKaiwudbIn(plan.image);
     const root = await rootOf(plan.image);
     const user = [`--reuid=${DATABASE_USER_ID}`, `--regid=${DATABASE_USER_ID}`, "--clear-groups"];
     const env = [
         ...(plan.image.tags[0]!.config.Env ?? []),
-        ...Object.entries(plan.env ?? {}).map((pair) => pair.join("=")),
+        ...Object.entries({ ...plan.env, ...real?.env }).map((pair) => pair.join("=")),
     ];
     const steps = [
         ["mount", "--rbind", "/dev", `${root}/dev`],
@@ -62,7 +62,7 @@ export async function startContainer(given: ContainerPlan): Promise<Container> {
             ...["mount", "--types=tmpfs", "tmpfs", root + path],
         ]),
         ["mount", "--bind", plan.hosts, `${root}/etc/hosts`],
-        ...Object.entries(plan.mounts).map(([path, folder]) => [
+        ...Object.entries({ ...plan.mounts, ...real?.mounts }).map(([path, folder]) => [
             // /var/run is a link, which would lead out of the image's root here.
             ...[
                 "mount",

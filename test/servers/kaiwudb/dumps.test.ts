@@ -24,6 +24,7 @@ const RELATIONAL = [
     "ALTER SEQUENCE fresh OWNED BY numbered.id",
     "SET experimental_enable_hash_sharded_indexes = true",
     "CREATE TABLE sharded (id INT8 PRIMARY KEY USING HASH WITH BUCKET_COUNT = 4); INSERT INTO sharded VALUES (1)",
+    "CREATE TABLE hostile (id INT8 CHECK (IF(current_user() = 'root', setval('app.numbers', 1000), 1) > 0)); INSERT INTO hostile VALUES (1)",
     "COMMENT ON DATABASE app IS 'it''s'",
     `CREATE TABLE kinds (id INT8 PRIMARY KEY DEFAULT nextval('numbers'), word STRING, data BYTES, float FLOAT8, small FLOAT4, exact DECIMAL, flag BOOL,
         at TIMESTAMPTZ, plain TIMESTAMP, day DATE, span INTERVAL, json JSONB, list STRING[], bits VARBIT, key UUID, address INET,
@@ -123,9 +124,10 @@ describe("KaiwuDB", unless(NO_KAIWUDB), () => {
         const name = `copy-${++copies}`;
         const cluster = new LocalCluster(bench, kaiwudb, { name, namespace: name });
         const { store } = archived.backup;
-        const task = { origin: { from: "archive", store, archive: "orders" } } as const;
+
         const server = await startMember(cluster);
-        const load = async () => {
+        const load = async (owners = ["app"]) => {
+            const task = { origin: { from: "archive", store, archive: "orders", owners } } as const;
             bench.api.put(`${name}/configmaps/${name}-origin`, {});
             succeeded(await cluster.runPod("find", task));
             return succeeded(await cluster.runPod("load", task));
@@ -144,6 +146,9 @@ describe("KaiwuDB", unless(NO_KAIWUDB), () => {
     test("a restore has every object, value and right, and its own password, also when the load is repeated", async () => {
         succeeded(await archived.run("base"));
         const { cluster, server, load } = await newCopy();
+        await expect(load([])).rejects.toThrow(
+            /REFUSED: .*app by materialized view .*"a_second".*owner:app/,
+        );
         await load();
         await load();
         expect(await contentOf(server)).toEqual(await contentOf(original));
@@ -159,7 +164,7 @@ describe("KaiwuDB", unless(NO_KAIWUDB), () => {
     test("a verification restores the dump on a private server", async () => {
         succeeded(await archived.run("verify"));
         expect(archived.status.verification!.how).toBe(
-            "restored on a private server, with the values of 10014 rows",
+            "restored on a private server, with the values of 10015 rows",
         );
     });
 

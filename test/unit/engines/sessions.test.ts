@@ -49,6 +49,7 @@ const ALLOWED: Readonly<Record<string, string>> = {
     "mongodb/pod/connections.ts": "mongodb",
     "yugabytedb/pod/sql.ts": "ysqlsh",
     "cockroachdb/pod/jobs/client.ts": "sql",
+    "kaiwudb/pod/session.ts": "pg newClient",
     // The ways of backups.
     "mongodb/pod/backup/members.ts": "mongodb",
     "mongodb/pod/backup/private-server.ts": "mongodb",

@@ -128,7 +128,7 @@ class Bucket {
             database: { open, includes, cannotOpen: () => undefined, storedSettings: {} },
         });
         const dumper = {
-            load: ({ folder }: Dump) => open(folder),
+            load: ({ folder }: Dump) => Promise.resolve(open(folder)).then(() => []),
             code: () => code,
         } as unknown as Dumper;
         const work = hasLog

@@ -1,6 +1,7 @@
 // What a dump has beside its rows: the statements that create the databases, their objects and their privileges. They are read from the
 // server's catalogue.
 
+import type { Code } from "../../../../pod/owners";
 import { quoteName, quoteString } from "../../../cockroachdb/pod/sql";
 import { changeOf, type Privileged, PRIVILEGES, VIRTUAL_SCHEMAS } from "../privileges";
 import type { Session } from "../session";
@@ -36,6 +37,8 @@ export interface Contents {
     readonly before: readonly string[];
     readonly tables: readonly Table[];
     readonly after: readonly string[];
+    /** The materialized views, by their databases. Their queries run as root, who sees the definitions of all databases. */
+    readonly code: readonly Code[];
 }
 
 /** The accounts that every cluster has, with all privileges. */
@@ -169,7 +172,12 @@ export async function readContents(session: Session, application: string): Promi
     return {
         databases: databases.map(({ name }) => name),
         functions: await functionsIn(session),
-        before: [before, created("sequence"), positions, created("table"), ...unchecked].flat(),
+        code: relations
+            .of("view")
+            .filter(({ text }) => text.startsWith("CREATE MATERIALIZED "))
+            .map((view) => ({ owner: view.db, what: `materialized view ${nameOf(view)}` })),
+
+        before: [before, created("sequence"), created("table"), ...unchecked].flat(),
         tables,
         // Privileges come last, because new objects would inherit those of their database.
         after: [
@@ -177,6 +185,8 @@ export async function readContents(session: Session, application: string): Promi
             ...constraints,
             created("view"),
             ...rest,
+            // A check may have changed a sequence of another database.
+            positions,
             await rightsIn(session),
         ].flat(),
     };

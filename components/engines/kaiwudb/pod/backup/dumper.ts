@@ -20,6 +20,7 @@ import { inSession, type Session } from "../session";
 type Stored = Contents & { readonly summaries: readonly Summary[] };
 
 const contentsIn = (folder: string): string => `${folder}/contents.json`;
+const storedIn = (folder: string) => JSON.parse(readText(contentsIn(folder))) as Stored;
 const rowsIn = (folder: string, table: number): string => `${folder}/${table}.jsonl`;
 
 const EXACT_TEXTS = "SET extra_float_digits = 3; SET TIME ZONE 'UTC'";
@@ -59,9 +60,7 @@ const briefly = (text: string): string =>
  * trigger whose table is gone, or a check that depends on the time zone. So it resolves to a sentence for each such difference.
  */
 async function load(session: Session, { folder, clock }: Dump) {
-    const { databases, functions, before, tables, after, summaries } = JSON.parse(
-        readText(contentsIn(folder)),
-    ) as Stored;
+    const { databases, functions, before, tables, after, summaries } = storedIn(folder);
     const failureOf = (what: string, error: unknown) =>
         `${briefly(what)} fails: ${messageOf(error)}`;
     const failing = (what: string) => (error: unknown) => {
@@ -141,6 +140,7 @@ export const dumper: Dumper = {
                 throw new Error(`a restore would have all rows, but ${differences.join("; ")}`);
             return `restored on a private server, with the values of ${rows} rows`;
         }),
+    code: ({ folder }) => [...storedIn(folder).code],
     load: async (dump) =>
         (await inSession(await clusterOf(dump), (session) => load(session, dump))).differences,
 };
