@@ -63,7 +63,7 @@ export const kaiwudbCaches = (limit: string): Readonly<Record<string, string>> =
         }),
     );
 
-/** Time for a member to stop: up to 180 s until no other member is stopping, and 90 s for the drain (pod/scripts/kwbase.sh). */
+/** Time for a member to stop: up to 180 s until no other member is stopping, and the rest for the drain (pod/scripts/kwbase.sh). */
 const GRACE_SECONDS = 270;
 
 /** Upgrades go node by node. There are no downgrades. */

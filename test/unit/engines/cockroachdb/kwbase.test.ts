@@ -16,7 +16,7 @@ while true; do sleep 0.05; done`;
     writeFileSync(`${folder}/kwbase`, program, { mode: 0o755 });
     const script = readFileSync(`${kaiwudb.folder}/scripts/kwbase.sh`, "utf8")
         .replace("/kaiwudb/bin", folder)
-        .replace("DRAIN_SECONDS=90", "DRAIN_SECONDS=1");
+        .replace("DRAIN_SECONDS=35", "DRAIN_SECONDS=1");
     const env = { TMPDIR: folder, LD_LIBRARY_PATH: "/own" };
     const run = (command: string) =>
         execa("bash", ["-c", script, "", command], { env, reject: false });

@@ -9,11 +9,11 @@ readonly PROGRAM=/kaiwudb/bin/kwbase
 # Files of large queries stay behind when the server is killed (mmap_file.cpp).
 rm -f "${TMPDIR:-/tmp}"/kwdb_*
 
-# After this time the server is killed, however much of the grace period is left. Measured on 3.2.1: most drains end within 20 s. Others
-# continue for minutes, with quorum or without, to hand over leadership that no node waits for. Members that were killed during such a drain
-# lost nothing. `timeout` cannot do this: it ends with 125 when it is the first process of a container. Nor can the agent: no process in a
-# container can kill the first one.
-readonly DRAIN_SECONDS=90
+# After this time the server is killed, however much of the grace period is left. Clients and leases have gone within 20 s. A drain then
+# often continues for minutes, to hand over leadership that no node waits for, while other members wait for their turn. Members that were
+# killed then lost nothing. `timeout` cannot do this: it ends with 125 when it is the first process of a container. Nor can the agent: no
+# process in a container can kill the first one.
+readonly DRAIN_SECONDS=35
 "$PROGRAM" "$@" &
 server=$!
 trap 'kill -TERM "$server"; { sleep "$DRAIN_SECONDS"; kill -KILL "$server"; } &' TERM INT
