@@ -377,7 +377,7 @@ export interface Choices {
 export interface Engine {
     readonly name: EngineName;
     readonly title: string;
-    /** Whether the tests have run only a simulator of it. The preview of a new cluster says so. */
+    /** Whether the regular tests run only a simulator of it. The preview of a new cluster says so. */
     readonly isExperimental?: true;
     /** The newest supported release, pinned. */
     readonly defaultVersion: string;

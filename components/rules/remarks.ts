@@ -176,7 +176,7 @@ function experimentsOf({ engine, platform }: Compared): string[] {
     return parts.length === 0
         ? []
         : [
-              `support for ${parts.join(" and ")} is experimental: Quorum's tests have run only simulators (docs/verify.md).`,
+              `support for ${parts.join(" and ")} is experimental: Quorum's regular tests run only simulators (docs/verify.md).`,
           ];
 }
 

@@ -228,6 +228,10 @@ describe("the report", () => {
         );
     });
 
+    test("leaves out ranges that have lacked a replica for less than a minute", async () => {
+        expect((await reportOf(vars(7))).report.problems).toEqual([]);
+    });
+
     test.each([
         [
             vars(7),
@@ -236,7 +240,10 @@ describe("the report", () => {
         ],
         [vars(7, 2), "2 ranges have lost their majority", "Bring back the members"],
     ])("names ranges in trouble: %#", async (metrics, what, remedy) => {
-        const [problem, ...others] = (await reportOf(metrics)).report.problems!;
+        const { verbs, unreadyAfter } = await reportOf(metrics);
+        for (let probes = 0; probes < 8; probes++) await unreadyAfter(10);
+        const [problem, ...others] = (await verbs.observe()).problems!;
+
         expect(problem!.what).toContain(what);
         expect(problem!.remedy).toContain(remedy);
         expect(others).toEqual([]);

@@ -10,6 +10,8 @@ import { type Get, type Metrics, metricsOf, whyNotServing } from "./http";
 const OWN_HOST = "127.0.0.1";
 /** The seconds between two looks at the metrics, which are long. A fault is followed more closely. */
 const METRICS_SECONDS = { healthy: 30, faulty: 10 };
+/** New ranges lack replicas for a moment, as after KaiwuDB has created a table of time series. In seconds. */
+const COPY_SECONDS = 60;
 /** A majority of a range's three replicas. */
 const MAJORITY = 2;
 
@@ -18,12 +20,14 @@ export function observing(member: Member, get: Get, catchingUp: CatchingUp) {
     const { clock, cluster } = member.pod;
     let metrics: Metrics | undefined;
     let readAt = -Infinity;
+    let lacksSince = Infinity;
 
     /** The metrics are only for the report, so the probe does not wait for them. */
     const refresh = async () => {
         readAt = clock.now();
 
         metrics = await metricsOf(get, OWN_HOST).catch(() => undefined);
+        lacksSince = metrics?.underReplicated ? Math.min(lacksSince, readAt) : Infinity;
     };
 
     /**
@@ -45,8 +49,12 @@ export function observing(member: Member, get: Get, catchingUp: CatchingUp) {
     return async (): Promise<Observation> => {
         const refusal = await whyNotServing(get, OWN_HOST);
         const serves = refusal === undefined;
-        const problems = metrics && problemsOf(metrics, cluster);
-        const pause = METRICS_SECONDS[problems?.length === 0 ? "healthy" : "faulty"];
+        const problems =
+            metrics && problemsOf(metrics, readAt - lacksSince >= COPY_SECONDS, cluster);
+        const pause =
+            METRICS_SECONDS[
+                problems?.length === 0 && lacksSince === Infinity ? "healthy" : "faulty"
+            ];
         if (clock.now() >= readAt + pause) void refresh();
         return {
             role: serves ? "peer" : undefined,
@@ -61,13 +69,17 @@ export function observing(member: Member, get: Get, catchingUp: CatchingUp) {
     };
 }
 
-function problemsOf(metrics: Metrics, { name, namespace }: ClusterNames): Problem[] {
+function problemsOf(
+    metrics: Metrics,
+    hasLasted: boolean,
+    { name, namespace }: ClusterNames,
+): Problem[] {
     const { unavailable, underReplicated } = metrics;
     if (unavailable > 0) {
         const what = `${unavailable} ranges have lost their majority: their rows cannot be read or written`;
         return [{ what, remedy: "Bring back the members that are down, with their disks" }];
     }
-    if (underReplicated === 0) return [];
+    if (!hasLasted) return [];
     const job = `app.kubernetes.io/instance=${name},app.kubernetes.io/component=membership`;
     const remedy =
         "Bring back the members that are down, and wait for the copies. If a member has lost its disk, retire its previous node: " +
