@@ -15,16 +15,16 @@ export interface Privileged {
 export const VIRTUAL_SCHEMAS = "('information_schema', 'pg_catalog', 'kwdb_internal')";
 
 /** Has the fields of {@link Privileged}, `grantee` and `privilege_type`. The database "" stands for all. Each object has a row for root. */
-export const PRIVILEGES = `(SELECT * FROM (
+export const privilegesIn = (database: string): string => `(SELECT * FROM (
     SELECT IF(table_schema = 'public', 'DATABASE', 'SCHEMA') AS kind, table_catalog AS db, table_schema AS namespace, '' AS name, grantee, privilege_type
-        FROM "".information_schema.schema_privileges
-    UNION ALL SELECT 'TABLE', table_catalog, table_schema, table_name, grantee, privilege_type FROM "".information_schema.table_privileges
-    UNION ALL SELECT 'PROCEDURE', procedure_catalog, procedure_schema, procedure_name, grantee, privilege_type FROM "".information_schema.procedure_privileges
+        FROM ${quoteName(database)}.information_schema.schema_privileges
+    UNION ALL SELECT 'TABLE', table_catalog, table_schema, table_name, grantee, privilege_type FROM ${quoteName(database)}.information_schema.table_privileges
+    UNION ALL SELECT 'PROCEDURE', procedure_catalog, procedure_schema, procedure_name, grantee, privilege_type FROM ${quoteName(database)}.information_schema.procedure_privileges
     ) WHERE namespace NOT IN ${VIRTUAL_SCHEMAS} AND namespace NOT LIKE 'pg\\_temp\\_%')`;
 
 /** A query for the objects that have a privilege with this condition. A database comes before its content. */
-export const privilegedObjects = (condition: string): string =>
-    `SELECT DISTINCT kind, db, namespace, name FROM ${PRIVILEGES} WHERE ${condition} ORDER BY kind`;
+export const privilegedObjects = (condition: string, database = ""): string =>
+    `SELECT DISTINCT kind, db, namespace, name FROM ${privilegesIn(database)} WHERE ${condition} ORDER BY kind`;
 
 /** A GRANT or a REVOKE. A schema can be named only in its own database. */
 export function changeOf(

@@ -3,7 +3,7 @@
 
 import type { Code } from "../../../../pod/owners";
 import { quoteName, quoteString } from "../../../cockroachdb/pod/sql";
-import { changeOf, type Privileged, PRIVILEGES, VIRTUAL_SCHEMAS } from "../privileges";
+import { changeOf, type Privileged, privilegesIn, VIRTUAL_SCHEMAS } from "../privileges";
 import type { Session } from "../session";
 import { functionsIn } from "./functions";
 import { hasRowId, IS_OWN, nameOf, pathOf, Relations, within } from "./relations";
@@ -125,7 +125,7 @@ async function rightsIn(session: Session): Promise<string[]> {
         `SELECT role, member, "isAdmin" FROM system.role_members WHERE member NOT IN (${BUILT_IN})`,
     );
     const privileges = await session.rows<keyof Privileged | "grantee" | "privileges">(
-        `SELECT kind, db, namespace, name, grantee, string_agg(privilege_type, ', ') AS privileges FROM ${PRIVILEGES}
+        `SELECT kind, db, namespace, name, grantee, string_agg(privilege_type, ', ') AS privileges FROM ${privilegesIn("")}
         WHERE db != 'system' AND grantee NOT IN (${BUILT_IN}) GROUP BY 1, 2, 3, 4, 5`,
     );
     const objects = Map.groupBy(privileges, (row) =>

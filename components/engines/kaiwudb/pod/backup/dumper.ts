@@ -3,7 +3,7 @@
 //
 // A dump has contents.json (contents.ts, and a summary of the rows of each table), and a file for each table (rows.ts).
 
-import type pg from "pg";
+import pg from "pg";
 import type { Dump, Dumper } from "../../../../pod/backup/dumps/dumper";
 import { messageOf } from "../../../../pod/log";
 import { PATHS } from "../../../../pod/paths";
@@ -100,8 +100,8 @@ async function load(session: Session, { folder, clock }: Dump) {
     }
     for (const statement of after)
         await session.rows(statement).catch((error: unknown) => {
-            // Without a code, the session has ended. These codes are those of a conflict, and of a member that is away.
-            if (!/^(?!40|08|5[378])\w{5}$/.test((error as { code?: string }).code ?? ""))
+            // These codes are those of a conflict, and of a member that is away.
+            if (!(error instanceof pg.DatabaseError) || /^(40|08|5[378])/.test(error.code ?? ""))
                 failing(statement)(error);
             differences.push(failureOf(statement, error));
         });

@@ -61,12 +61,12 @@ export function usersVerbs({ pod }: UsersJob): UsersVerbs {
         (await rows<"name">(query, member)).map(({ name }) => name);
     const membershipsOf = (user: string) =>
         namesOf(`SELECT role AS name FROM system.role_members WHERE member = ${quoteString(user)}`);
-    const objectsWhere = (condition: string) =>
-        rows(privilegedObjects(condition)) as Promise<Privileged[]>;
+    const objectsWhere = (condition: string, database?: string) =>
+        rows(privilegedObjects(condition, database)) as Promise<Privileged[]>;
     const hasDatabase = async (name: string) =>
-        (await objectsWhere(`grantee = '${PREPARED}' AND db = ${quoteString(name)}`)).some(
-            ({ kind }) => kind === "DATABASE",
-        );
+        (await rows(`SELECT 1 FROM pg_catalog.pg_database WHERE datname = ${quoteString(name)}`))
+            .length > 0 &&
+        (await objectsWhere(`grantee = '${PREPARED}' AND kind = 'DATABASE'`, name)).length > 0;
 
     return {
         isWritable: () => rows("SELECT 1").then(() => true),
@@ -128,7 +128,7 @@ export function usersVerbs({ pod }: UsersJob): UsersVerbs {
                 ...[...roles, PREPARED].map((role) => `CREATE ROLE IF NOT EXISTS ${role}`),
                 ...grants(database),
             ]);
-            await run((await objectsWhere(`db = ${quoteString(name)}`)).flatMap(grants));
+            await run((await objectsWhere("true", name)).flatMap(grants));
             await run([changeOf("GRANT ZONECONFIG", database, `TO ${PREPARED}`)]);
         },
         setPasswords: (passwords) =>
