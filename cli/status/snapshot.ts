@@ -74,10 +74,7 @@ export async function readSnapshot(
     return { namespace, name: cluster.name, now: kubernetes.now, ...objects };
 }
 
-export const readReports = (
-    kubernetes: Kubernetes,
-    cluster: Cluster,
-): Promise<Snapshot["reports"]> =>
+const readReports = (kubernetes: Kubernetes, cluster: Cluster): Promise<Snapshot["reports"]> =>
     kubernetes.find("configmaps", {
         namespace: cluster.namespace,
         name: objectNames(cluster).reports,

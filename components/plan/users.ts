@@ -16,7 +16,7 @@ const listed = <T>(entries: Readonly<Record<string, T>>) =>
 export const MONITOR_USER = `${OWN_PREFIX}monitor`;
 
 /** The engines that have an exporter. */
-export const EXPORTED: readonly EngineName[] = ["mysql", "postgresql", "mongodb"];
+const EXPORTED: readonly EngineName[] = ["mysql", "postgresql", "mongodb"];
 
 /** Whether the add-on monitoring may run exporters. A migration copies the old server's users, so Quorum adds none during it. */
 export const allowsExporters = ({ monitoring, origin }: ClusterSpec): boolean =>

@@ -8,7 +8,7 @@ import type { Protocol } from "./peer-port.js";
 import type { Table } from "./rows.js";
 import type { Certificates } from "./server.js";
 
-export interface Login {
+interface Login {
     readonly user: string;
     readonly password?: string;
     /** The common name in the client's certificate. */
