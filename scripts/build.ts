@@ -15,8 +15,10 @@ import { NOTICES, noticesOf } from "./notices";
 
 /** The programs that pods run, and the drivers. */
 const BUNDLED = Object.values(ENGINES).flatMap((engine) => [
-    ...(["agent", "jobs", "certificates"] as const).map((program) => sourceOf(engine, program)),
-    ...(engine.backup ? [sourceOf(engine, "backup")] : []),
+    ...(["agent", "jobs", "certificates", "backup"] as const).map((program) =>
+        sourceOf(engine, program),
+    ),
+
     ...(engine.driver ? [engine.driver] : []),
 ]);
 

@@ -21,7 +21,7 @@ const BACKUP = {
 
 function factsOf(engine: Engine) {
     const { spec, facts } = given(engine);
-    return facts(spec(engine.backup && BACKUP));
+    return facts(spec(BACKUP));
 }
 
 describe.each(Object.values(ENGINES))("$name", (engine) => {

@@ -12,6 +12,10 @@ export interface Session {
     each(text: string, use: (row: Values) => void): Promise<void>;
 }
 
+/** Whether the server would refuse the statement again. These codes are those of a conflict, and of a member that is away. */
+export const isRefusal = (error: unknown): boolean =>
+    error instanceof pg.DatabaseError && !/^(40|08|5[378])/.test(error.code ?? "");
+
 const AS_TEXT = { getTypeParser: () => (text: string) => text };
 
 /** The user is root, unless `target` names another one. */

@@ -3,7 +3,7 @@
 //
 // A dump has contents.json (contents.ts, and a summary of the rows of each table), and a file for each table (rows.ts).
 
-import pg from "pg";
+import type pg from "pg";
 import type { Dump, Dumper } from "../../../../pod/backup/dumps/dumper";
 import { messageOf } from "../../../../pod/log";
 import { PATHS } from "../../../../pod/paths";
@@ -15,7 +15,7 @@ import { KWBASE } from "../plans";
 import { type Contents, readContents } from "./contents";
 import { functionsIn } from "./functions";
 import { loadRows, readRows, saveRows, type Summary } from "./rows";
-import { inSession, type Session } from "../session";
+import { inSession, isRefusal, type Session } from "../session";
 
 type Stored = Contents & { readonly summaries: readonly Summary[] };
 
@@ -100,9 +100,7 @@ async function load(session: Session, { folder, clock }: Dump) {
     }
     for (const statement of after)
         await session.rows(statement).catch((error: unknown) => {
-            // These codes are those of a conflict, and of a member that is away.
-            if (!(error instanceof pg.DatabaseError) || /^(40|08|5[378])/.test(error.code ?? ""))
-                failing(statement)(error);
+            if (!isRefusal(error)) failing(statement)(error);
             differences.push(failureOf(statement, error));
         });
     return { rows, differences };
